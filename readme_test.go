@@ -19,7 +19,7 @@ func readme(t *testing.T) string {
 }
 
 func TestReadmeIsShort(t *testing.T) {
-	require.LessOrEqual(t, len(strings.Fields(readme(t))), 800, "words: move details to docs")
+	require.LessOrEqual(t, len(strings.Fields(readme(t))), 800, "the README has too many words: move details to docs")
 }
 
 // The README also shows a failing test. The tests of internal/dev/e2e/manual run that example.

@@ -52,13 +52,14 @@ func measureSizes(s settings) ([]figure, error) {
 // play runs n Worlds and returns how long their measured seconds took, without the time in which the cluster
 // boots.
 func (g *sizedCluster) play(n int) (took time.Duration, err error) {
+	// A steady job sends at a constant rate from three datacenters.
 	job := steady{workers: g.workers / 3, rate: uint64(g.workers * growthRate), duration: growthLasts}
 	for range n {
 		g.seed++
 		var began time.Duration
 		var before uint64
 		_, err := job.play(g.seed, func(w *sim.World) {
-			w.Node("g1").SetStalls(sim.Quiet())
+			w.Node("g1").SetStalls(sim.Quiet()) // never delay the gate's tasks
 			w.After(growthFrom, "measured from here", func() { began, before = processorTime(), w.Step() })
 			w.After(growthFrom+growthFor, "measured", func() {
 				took += processorTime() - began

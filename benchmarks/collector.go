@@ -52,7 +52,7 @@ func streamOf(shard int) stats.Stream {
 	return stats.Stream{Job: "job", Datacenter: "east", Workflow: "browse", Shard: uint32(shard), Attempt: 1}
 }
 
-// entriesOf returns the first entry of each stream.
+// entriesOf returns the first entry of each stream. An entry's N is its sequence number, and K is its window.
 func entriesOf(config stats.Config, sketched int) []stats.Entry {
 	entries := make([]stats.Entry, streams)
 	for i := range entries {
@@ -114,7 +114,7 @@ func feedCollector(n, sketched int) (time.Duration, error) {
 		if (i+1)%streams == 0 {
 			now = now.Add(config.Size)
 			for _, w := range collector.TakeClosed(now) {
-				collector.Logged(w.K, w.Revision)
+				collector.Logged(w.K, w.Revision) // as if the gate had put the window into its log of pushes
 			}
 			collector.Drop(now)
 		}

@@ -14,8 +14,9 @@ import (
 
 const (
 	distinctClients = 16
-	// Porcupine is stopped after porcupineTurns times settings.slice of CPU time. It keeps up to 12.5 kB for each step
-	// of the model, so it is also stopped after porcupineSteps steps for each operation of the history.
+	// Porcupine is stopped after porcupineTurns times settings.slice, the duration of one measurement, in CPU time. It
+	// keeps up to 12.5 kB for each step of the model, so it is also stopped after porcupineSteps steps for each
+	// operation of the history.
 	porcupineTurns = 15
 	porcupineSteps = 2
 )

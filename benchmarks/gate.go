@@ -165,8 +165,8 @@ func (f *flood) pour(n int) (time.Duration, error) {
 	m := f.manager
 	whole := (n + relayShards - 1) / relayShards
 	began := time.Now()
-	for sent, back := 0, 0; back < whole; {
-		if sent < whole && sent-back < f.most {
+	for sent, acked := 0, 0; acked < whole; {
+		if sent < whole && sent-acked < f.most {
 			if err := m.relay(); err != nil {
 				return 0, err
 			}
@@ -175,9 +175,9 @@ func (f *flood) pour(n int) (time.Duration, error) {
 		}
 		select {
 		case <-m.durable:
-			back++
+			acked++
 		case <-time.After(10 * time.Second):
-			return 0, errors.New("no marks from the gate: " + strconv.Itoa(sent-back) + " relays under way")
+			return 0, errors.New("no marks from the gate: " + strconv.Itoa(sent-acked) + " relays under way")
 		}
 	}
 	return time.Duration(float64(time.Since(began)) * float64(n) / float64(whole*relayShards)), nil

@@ -126,7 +126,7 @@ workflows:
   - {name: user, users: %d, duration: %v, http: {url: /, version: 2, connections: 1}}
 `
 
-// costs has the CPU time per request of each generator, with one value for each turn.
+// costs has the CPU time per request of each generator. A result has one value, in nanoseconds, for each turn.
 type costs struct {
 	rated, vegeta result // at a fixed rate; in each pair, windtunnel comes first and the competing tool second
 	fastest, wrk  result // as fast as possible, like the fields below
@@ -188,7 +188,7 @@ func (c *costs) figures() (all []figure) {
 	} {
 		all = append(all, figure{what: row.what, value: microseconds(row.ours)})
 		if len(row.other) > 0 {
-			ratio := row.ours.over(row.other)
+			ratio := row.ours.over(row.other) // how many times as long ours takes
 			all = append(all, figure{what: row.over, value: number(ratio) + "×"})
 		}
 	}
@@ -225,7 +225,7 @@ func measureGenerator(s settings) ([]figure, error) {
 	}
 	defer stalling.stop()
 	stalled, err := measureCommand(g.run("--url", stalling.url+"stall", "--rate", fmt.Sprintf("%d/s", stalledRate),
-		"--for", min(2*slice, stall+time.Second).String()))
+		"--for", min(2*slice, stall+time.Second).String())) // stall is how long the target sends no responses
 	if err != nil {
 		return nil, err
 	}
@@ -263,6 +263,7 @@ func (g generators) engineFigures(slice time.Duration) ([]figure, error) {
 		{what: fmt.Sprintf("memory of a user, %s waiting for responses", number(memoryUsers)),
 			value: number(memory) + " kB"},
 		{
+			// AfterQuarter and Last are the numbers of requests sent by the first and by the second sample of the heap.
 			what: fmt.Sprintf("growth of the live heap from %s to %s requests",
 				number(float64(flat.AfterQuarter)), number(float64(flat.Last))),
 			value: number(float64(max(0, flat.Growth))/1000) + " kB",

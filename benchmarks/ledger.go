@@ -18,19 +18,19 @@ import (
 )
 
 const (
-	// storedRelaysOut is how many relays (messages with entries from the manager) may be in flight. A gate with a
+	// ledgerRelayLimit is how many relays (messages with entries from the manager) may be in flight. A gate with a
 	// ledger acknowledges entries only after a commit, so it needs many. But the gate drops waiting entries beyond
 	// 65,536, and the fake manager would not resend them.
-	storedRelaysOut = 700
-	leastStored     = 1000 * relayShards // the minimum number of entries in one measurement
-	submitters      = 64                 // concurrent submissions
+	ledgerRelayLimit = 700
+	leastStored      = 1000 * relayShards // the minimum number of entries in one measurement
+	submitters       = 64                 // concurrent submissions
 )
 
 // ledgerFlood is a gate under a flood of reports, with one kind of ledger.
 type ledgerFlood struct {
-	name string
-	*flood
-	jobs int // the number of jobs submitted so far
+	name   string
+	*flood     // a gate, a client with one job, and a fake manager; its method pour sends entries to the gate
+	jobs   int // the number of jobs submitted so far
 }
 
 // measureLedgers compares gates that keep their jobs in memory only, in a file, and in an etcd cluster of three members
@@ -69,7 +69,7 @@ func measureLedgers(s settings) ([]figure, error) {
 	}
 	var gates []*ledgerFlood
 	for i, name := range places {
-		f, err := newFlood(0, storedRelaysOut, ledgers[i]...)
+		f, err := newFlood(0, ledgerRelayLimit, ledgers[i]...)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -79,6 +79,8 @@ func measureLedgers(s settings) ([]figure, error) {
 	return compareLedgers(s, gates)
 }
 
+// compareLedgers measures how fast each gate accepts jobs and entries. A contestant is one of the measurements that are
+// compared, and least is its minimum number of operations. a.over(b) is how many times as long a takes as b.
 func compareLedgers(s settings, gates []*ledgerFlood) (figures []figure, err error) {
 	var submitting, pouring []contestant
 	for _, g := range gates {

@@ -46,6 +46,7 @@ func newFakeManager(env core.Env, gate core.Address, most int) (*fakeManager, er
 	rpc.Handle(m.node, protocol.MethodOpen, m.open)
 	rpc.HandleInline(m.node, protocol.MethodGateMarks, m.marks)
 	env.Go("rpc", func() { _ = m.node.Serve(env.Context()) })
+	// Boot identifies the manager's process, Edition is the version of the job format, and Place names its machine.
 	hello := protocol.ManagerHello{
 		Datacenter: datacenter, Boot: 1, Cores: relayShards, Edition: protocol.Edition, Place: datacenter,
 	}
@@ -121,10 +122,10 @@ func (m *fakeManager) relay() error {
 		r := &m.reports[i]
 		for j := range r.Entries {
 			e := &r.Entries[j]
-			e.N++
-			e.K = m.windows.Index(stats.At(wall))
+			e.N++                                 // the entry's sequence number
+			e.K = m.windows.Index(stats.At(wall)) // the index of its window
 			e.Cumulative.OK += e.Delta.OK
-			e.Position += e.Delta.OK
+			e.Position += e.Delta.OK // the number of arrivals that were due
 		}
 	}
 	return rpc.Notify(context.Background(), m.node, m.gate, core.Low, protocol.MethodRelay,

@@ -12,7 +12,8 @@ import (
 
 // measureScheduler runs tasks that repeatedly sleep for 1 to 1,000 µs. An operation is one sleep: a timer, two choices
 // of the simulator (the task's order among the ready tasks, and its delay), a hashed event, and a switch to another
-// task. For comparison, it measures testing/synctest, and plain heaps that do only the timers' pushes and pops.
+// task. For comparison, it measures testing/synctest (the contestant bubble), and plain heaps that do only the timers'
+// pushes and pops. takeTurns measures its contestants alternately.
 func measureScheduler(s settings) ([]figure, error) {
 	results, err := takeTurns(s, contestant{name: "coroutine", run: switches})
 	if err != nil {
@@ -105,7 +106,7 @@ func world(tasks int) contestant {
 			return 0, fmt.Errorf("%s: %s", failure.Key, failure.Message)
 		}
 		return ended.Sub(began), nil
-	}, least: 20 * tasks}
+	}, least: 20 * tasks} // the minimum number of sleeps for a meaningful time
 }
 
 // switches resumes one coroutine, which yields: the minimum cost of two task switches in Go.

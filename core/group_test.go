@@ -48,7 +48,7 @@ func TestFirstErrorOfAGroupEndsTheOthers(t *testing.T) {
 		})
 	}
 	group.Go("failing", func(context.Context) error { return first })
-	require.Same(t, first, group.Wait(), "not what the others returned because of it")
+	require.Same(t, first, group.Wait(), "Wait returns the first error, not the cancellations that it caused")
 	require.EqualValues(t, 5, canceled.Load())
 }
 

@@ -34,7 +34,7 @@ func TestLatchWaitElapsesAndEndsWithItsContext(t *testing.T) {
 	require.ErrorIs(t, latch.Wait(context.Background(), time.Millisecond), core.ErrElapsed)
 	require.ErrorIs(t, latch.Wait(ended, core.Forever), context.Canceled)
 	latch.Open()
-	require.NoError(t, latch.Wait(ended, 0), "an open latch wins over both")
+	require.NoError(t, latch.Wait(ended, 0), "an open latch takes precedence over an ended context and a timeout")
 }
 
 func TestWaiterThatGaveUpDoesNotDisturbTheOthers(t *testing.T) {

@@ -23,7 +23,7 @@ type Mailbox[T any] struct {
 // mailboxes may share one task's signal.
 func NewMailbox[T any](signal Signal, bound int) *Mailbox[T] {
 	m := &Mailbox[T]{signal: signal, bound: max(bound, 1)}
-	m.mu.Attach(signal)
+	m.mu.Attach(signal) // lets the simulator switch tasks at this lock
 	return m
 }
 
@@ -87,7 +87,7 @@ func (m *Mailbox[T]) Take(ctx context.Context) (T, error) {
 
 // Len returns the number of items in the mailbox.
 func (m *Mailbox[T]) Len() (count int) {
-	m.mu.Query(func() { count = m.count })
+	m.mu.Query(func() { count = m.count }) // Query holds the lock without letting the simulator switch tasks
 	return count
 }
 

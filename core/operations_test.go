@@ -25,7 +25,7 @@ func TestOperationsOfLatch(t *testing.T) {
 		(*core.Latch).Open, (*core.Latch).IsOpen, (*core.Latch).Wait)
 }
 
-// A signal has one waiter at a time.
+// A signal has one waiter at a time, so ops.Once lets a generated program call Wait at most once.
 func TestOperationsOfSignal(t *testing.T) {
 	need.Long(t)
 	ops.Check(t, func() core.Signal { return realEnv(t).NewSignal() }, core.Signal.Notify, ops.Once(core.Signal.Wait))
@@ -41,6 +41,7 @@ func TestOperationsOfMailbox(t *testing.T) {
 
 func TestOperationsOfGroup(t *testing.T) {
 	need.Long(t)
+	// ops.End makes Wait the final call, after all goroutines of the program have returned.
 	ops.Check(t, func() *core.Group { return core.NewGroup(realEnv(t), context.Background()) },
 		ops.Named("Go", func(g *core.Group, err error) { g.Go("task", func(context.Context) error { return err }) }),
 		(*core.Group).Cancel, ops.End((*core.Group).Wait))

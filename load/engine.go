@@ -50,9 +50,9 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 	}
 	defer release()
 	// Not a child of ctx: iterations in flight when ctx ends still get the drain time.
-	flying, abandon := context.WithCancel(context.Background())
+	inFlight, abandon := context.WithCancel(context.Background())
 	defer abandon()
-	r := newRunner(flying, env, e.function, a, recorder)
+	r := newRunner(inFlight, env, e.function, a, recorder)
 	defer r.client.Close()
 	if i := a.Target.Iteration; i != nil && !i.Rows.IsZero() {
 		if r.rows, err = datafile.Open(&i.Rows, e.files); err != nil {
@@ -65,7 +65,7 @@ func (e engine) Run(ctx context.Context, env core.Env, a load.Assignment, to loa
 
 // runner is one run of an engine. All of its iterations share it.
 type runner struct {
-	flying   context.Context // ends when iterations in flight are given up
+	inFlight context.Context // ends when iterations in flight are given up
 	env      core.Env
 	function Function
 	plan     load.Plan
@@ -80,10 +80,12 @@ type runner struct {
 // newRunner returns a runner, whose client must be closed. Functions are written by whoever runs the worker, so they
 // may connect to any host.
 func newRunner(
-	flying context.Context, env core.Env, function Function, a load.Assignment, to load.RequestRecorder,
+	inFlight context.Context, env core.Env, function Function, a load.Assignment, to load.RequestRecorder,
 ) *runner {
-	r := &runner{flying: flying, env: env, function: function, plan: a.Plan, settings: newSettings(a.Target), to: to}
-	r.client, _ = loadhttp.NewClient(flying, env, loadhttp.Config{MaxIdle: load.MaxInFlight}) // the config is valid
+	r := &runner{
+		inFlight: inFlight, env: env, function: function, plan: a.Plan, settings: newSettings(a.Target), to: to,
+	}
+	r.client, _ = loadhttp.NewClient(inFlight, env, loadhttp.Config{MaxIdle: load.MaxInFlight}) // the config is valid
 	if a.Plan.Closed {
 		r.sessions = make([]session, a.Plan.Users())
 	}
@@ -98,7 +100,7 @@ type session struct {
 
 // iterate runs the function for an arrival, records the iteration, and returns the function's error.
 func (r *runner) iterate(arrival arrivals.Arrival) error {
-	ctx, giveUp := context.WithCancel(r.flying)
+	ctx, giveUp := context.WithCancel(r.inFlight)
 	limited := newLimit(ctx, r.settings.Timeout)
 	defer limited.timer.Stop()
 	whole := load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}

@@ -92,14 +92,15 @@ func TestUsersWithLogicAreCountedAsTheTargetSawThem(t *testing.T) {
 		requests, all := got.InRequests().Counts, uint64(users*iterations)
 		require.Equal(t, []uint64{o.received, o.received}, []uint64{requests.Sent(), requests.Started})
 		require.Equal(t, []uint64{o.ready, all - o.ready}, []uint64{got.Counts.OK, got.Counts.Failed})
-		require.GreaterOrEqual(t, requests.Failed, max(o.early, got.Counts.Failed), "vain tries are failures")
+		require.GreaterOrEqual(t, requests.Failed, max(o.early, got.Counts.Failed),
+			"the polls of an order that never becomes ready count as failed requests")
 		isLoggedIn := o.tokenUses == 100 || o.tokenUses > 0 && renew != "403"
 		if isReady := !o.isBroken && o.readyAt > 0 && o.readyAt <= tries; isReady && isLoggedIn {
 			require.Zero(t, requests.Failed, "%v", got.Causes)
 		}
 		for _, polls := range o.polls {
 			require.LessOrEqual(t, polls, tries)
-			require.True(t, !o.isBroken || polls == 1, "an error is not repeated")
+			require.True(t, !o.isBroken || polls == 1, "a poll that gets an error is not repeated")
 		}
 		require.Subset(t, []string{"1-1", "2-2", "3-3"}, slices.Collect(maps.Keys(o.picks)))
 		require.Len(t, o.connections, cmp.Or(pool, users))

@@ -60,11 +60,11 @@ func TestThinkTimeIsNoPartOfARequest(t *testing.T) {
 		_, err = io.ReadAll(response.Body)
 		return errors.Join(thought, err, inStep("/", "/", "/")(ctx, user), think(ctx), inStep("/")(ctx, user))
 	})
-	requests := got.InRequests()
+	requests := got.InRequests() // the measurements per request, as opposed to per iteration
 	require.Equal(t, map[string]uint64{"": 5}, causes(requests.Causes))
 	require.EqualValues(t, 5, requests.Counts.OK)
 	require.Equal(t, 4*time.Second, requests.Measures.Latency.Max())
-	require.Equal(t, 140*time.Second, got.Measures.Service.Max())
+	require.Equal(t, 140*time.Second, got.Measures.Service.Max()) // the duration of the iteration
 }
 
 func TestEachStepOfAnotherProtocolHasTheTimeout(t *testing.T) {

@@ -19,20 +19,19 @@ import (
 // A request is recorded when the next request begins, or the iteration ends: a function may find out later that a
 // response is wrong, and that is a failure of the request.
 type requests struct {
-	env      core.Env
-	to       load.RequestRecorder
-	explains load.ExchangeRecorder // nil if the recorder wants no exchanges
-	values   load.ValueSource      // the row of the iteration; nil without a data file
-	// receives requests with their responses, as examples; nil if the recorder wants none
-	limit    *limit
-	inFlight sync.WaitGroup // requests of User.HTTP, and their streams
-	// the iteration's timeout
-	mu       sync.Mutex    // a function may send requests from several goroutines
-	lag      time.Duration // how late the iteration has started; 0 once that was added to its first request
-	open     []*exchange   // not recorded yet
-	scopes   []*scope      // the iteration, and then the steps that it is in
-	recorded int           // the number of requests that were recorded
-	ended    bool          // the function has returned: nothing more is sent
+	env core.Env
+	to  load.RequestRecorder
+	// Receives requests with their responses, as examples; nil if the recorder wants none.
+	explains load.ExchangeRecorder
+	values   load.ValueSource // the row of the iteration; nil without a data file
+	limit    *limit           // the iteration's timeout
+	inFlight sync.WaitGroup   // requests of User.HTTP, and their streams
+	mu       sync.Mutex       // a function may send requests from several goroutines
+	lag      time.Duration    // how late the iteration has started; 0 once that was added to its first request
+	open     []*exchange      // not recorded yet
+	scopes   []*scope         // the iteration, and then the steps that it is in
+	recorded int              // the number of requests that were recorded
+	ended    bool             // the function has returned: nothing more is sent
 }
 
 // exchange is one request of User.HTTP, with the redirects that it follows.
@@ -104,7 +103,8 @@ func (r *requests) redirectedBy(response *http.Response) *exchange {
 	return r.open[i]
 }
 
-// answered notes how a request has ended.
+// answered notes how a request has ended. Here and below, itinerary.EndLike copies the outcome of its second argument
+// to its first. With true, the first has sent another request, and so cannot count as not sent.
 func (r *requests) answered(e *exchange, answer *loadhttp.Answer, response *http.Response) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

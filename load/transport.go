@@ -72,7 +72,7 @@ func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
 		s := &stream{answer.Stream, release}
 		context.AfterFunc(ctx, func() { _ = s.Close() })
 		response.Body = s
-		b.requests.limit.restart() // the function may go on to use another protocol
+		b.requests.limit.restart() // restarts the timeout: the function may go on to use another protocol
 	default:
 		release()
 	}

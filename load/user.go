@@ -28,7 +28,7 @@ type Function func(ctx context.Context, user *User) error
 type User struct {
 	// Iteration is the number of the iteration over all workers, from 0. No other iteration of the workflow has it.
 	Iteration uint64
-	// HTTP is a client with a cookie jar of its own. Its requests are sent, checked and counted like those of a job
+	// HTTP is a client with a cookie jar of its own. Its requests are sent, checked and counted as in a job
 	// file, with the workflow's settings and headers. It reads a response to its end before it returns it, unless the
 	// request has an Upgrade header or accepts text/event-stream. After a redirect to another scheme, host or port, it
 	// does not send headers like Authorization.

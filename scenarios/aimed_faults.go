@@ -168,7 +168,8 @@ func (a *aimer) workerNear(o sim.Observation) place {
 	return all[o.Step%uint64(len(all))]
 }
 
-// inject begins a fault near a worker.
+// inject begins a fault near a worker, unless the scenario has ended and the audit is checking that the cluster still
+// works (Settling).
 func (a *aimer) inject(f aimedFault, near place) {
 	if !a.audit.Settling {
 		kind := faultNamed(f.kind)
@@ -181,7 +182,7 @@ func (a *aimer) inject(f aimedFault, near place) {
 func (a *aimer) begin(worker string) (healed func()) {
 	a.open, a.unsettled = a.open+1, a.unsettled+1
 	a.mayLose = a.mayLose || worker != ""
-	a.audit.Disturbed = a.World.Now() + time.Hour
+	a.audit.Disturbed = a.World.Now() + time.Hour // nodes may be unreachable until healed resets this time
 	a.audit.Model.Disturb(worker)
 	return func() {
 		a.open--
@@ -192,6 +193,7 @@ func (a *aimer) begin(worker string) (healed func()) {
 		if a.mayLose {
 			settle += a.audit.LossTime()
 		}
+		// MaybeAfter is like After, but the run may end before the callback is due.
 		a.World.MaybeAfter(settle, "recovered", func() {
 			a.unsettled--
 			a.mayLose = a.mayLose && a.unsettled > 0

@@ -21,7 +21,7 @@ func (a *aimer) aimAtMessages() {
 	kinds, seenBy := invariant.MessageKinds{}, map[string]int{}
 	oneIn := check.Draw(a.Run, "kinds of messages for each fault", uint32(24), 16, 8)
 	hinders := check.Draw(a.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)
-	a.isDue = false
+	a.isDue = false // isDue is set while a fault is about to begin
 	a.World.AddRule("aimed fault", func(p sim.Packet) sim.Verdict {
 		if a.total == 0 || isOfLedger(p) {
 			return sim.NextRule()
@@ -38,6 +38,7 @@ func (a *aimer) aimAtMessages() {
 		switch {
 		case a.number < a.total && a.World.Chance(choice.Fault, a.label()+" comes at "+kind, 1, outOf):
 			return a.hit(p, kind)
+		// a.unsettled counts the faults from which the cluster has not recovered yet.
 		case hinders && a.unsettled > 0 && a.World.Chance(choice.Fault, a.label()+" hinders "+kind, 1, outOf):
 			return a.hinder(a.label()+" delays "+kind+" by", nil)
 		}
@@ -92,6 +93,8 @@ func (a *aimer) hinder(label string, long []time.Duration) sim.Verdict {
 // delayPacket delays a packet, or loses it if the delay is 0.
 func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
 	a.delayed = delay
+	// The audit counts the delay as a fault: begin records its beginning, and returns the function that records its
+	// end.
 	a.World.After(delay, "delivered", a.begin(""))
 	if delay == 0 {
 		return sim.DropPacket()

@@ -158,6 +158,7 @@ func (r *byzantineManager) inOrder(share *byzantineShare, final bool) {
 		e.Delta.OK = 1
 		e.Measures.Add(stats.Sample{Outcome: stats.OK, Latency: took, Service: took})
 		e.Causes = stats.Causes{{Outcome: stats.OK, Status: 200, Count: 1}}
+		// Record the request as executed. Released counts the requests that have reached the target.
 		r.stage.audit.Record(share.stream, byzantineName, func(t *Executed) {
 			t.Latencies, t.Released = append(t.Latencies, took), t.Released+1
 		})
@@ -202,6 +203,7 @@ func (r *byzantineManager) foreign(share *byzantineShare, act int) {
 	r.send(e)
 }
 
+// entry returns the empty entry number n of the share's stream, for the current window (K).
 func (r *byzantineManager) entry(share *byzantineShare, n uint64) stats.Entry {
 	return stats.Entry{Stream: share.stream, N: n, K: share.windows.Index(stats.At(r.env.Wall()))}
 }

@@ -16,6 +16,9 @@ func callbacks() []*Scenario { return []*Scenario{stuckCallbacks()} }
 
 // stuckCallbacks finds the mutants testdata/mutants/F7-*. For each callback, the run draws the number of the call from
 // which it misbehaves; most callbacks never do.
+//
+// ignoresRules turns off the nodes' internal assertions (core.Rules), which would fail the run before the symptom
+// shows. Line describes the scenario, and Sometimes lists the coverage states that some run must reach.
 func stuckCallbacks() *Scenario {
 	return &Scenario{
 		ID: "stuck-callbacks", ignoresRules: true, Family: "callbacks",
@@ -24,7 +27,7 @@ func stuckCallbacks() *Scenario {
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 4,
 			Client: func(c *client.Config) { c.Queue = 4 },
 		},
-		needs:      fineWindows,
+		needs:      fineWindows, // most runs save time with longer windows; these must not
 		Invariants: []string{invariant.CallbackIsolation, invariant.ClientOrder, invariant.TerminalState},
 		Sometimes: []string{
 			"a callback panicked", "a callback never returned", "a callback slept",

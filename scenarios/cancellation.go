@@ -15,7 +15,8 @@ import (
 
 const cancelFamily = "cancellation against completion, retry, dispatch"
 
-// cancellation returns the scenarios of jobs that their client cancels.
+// cancellation returns the scenarios of jobs that their client cancels. In a Scenario, Line is a one-line description,
+// Aim narrows the targets of faults, and Sometimes lists the coverage states that some run must reach.
 func cancellation() []*Scenario {
 	return []*Scenario{
 		cancelRunning(), cancelAtAnyMoment(), cancelQueued(), cancelDispatching(), cancelAgainstSuccessor(),
@@ -153,7 +154,7 @@ func cancelDispatching() *Scenario {
 				}
 				last := s.job("last", 30, sized(s, time.Second, 200*time.Millisecond))
 				s.runTogether(env, c, []protocol.JobSpec{last})
-				s.waitForStrays(env)
+				s.waitForStrays(env) // waits long enough to notice load that should have stopped
 			})
 		},
 	}
@@ -184,7 +185,7 @@ func cancelAgainstSuccessor() *Scenario {
 	}
 }
 
-// shortRetries makes clients retry soon.
+// shortRetries makes clients retry soon. RetryMost is the maximum wait before a retry.
 func shortRetries(c *client.Config) {
 	c.CallTimeout, c.RetryMost = 300*time.Millisecond, 200*time.Millisecond
 }

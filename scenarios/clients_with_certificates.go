@@ -13,7 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// clientsWithCertificates returns the scenarios in which the gate tells clients apart by their certificates.
+// clientsWithCertificates returns the scenarios in which the gate tells clients apart by their certificates. In a
+// Scenario, Sometimes lists the coverage states that a suite must reach, and InWorld says that the scenario can run
+// only in a simulated World.
 func clientsWithCertificates() []*Scenario {
 	return []*Scenario{clientFloods(), gatesKnowOwners()}
 }
@@ -22,7 +24,7 @@ func clientsWithCertificates() []*Scenario {
 func clientFloods() *Scenario {
 	return &Scenario{
 		ID: "client-floods", Family: priorityFamily, InWorld: true,
-		Usual: true, // without rare branches, the other clients' jobs are accepted at the first try
+		Usual: true, // Usual takes no rare branches, so the other clients' jobs are accepted at the first try
 		Line: "a client submits far more jobs than the cluster can run: the gate keeps a bounded number, " +
 			"says when to try again, and the jobs of other clients keep their pace",
 		Shape: Shape{
@@ -65,6 +67,7 @@ func clientFloods() *Scenario {
 func (s *Stage) submitFlood(env core.Env, c *client.Client, name string) {
 	spec := s.job(name, 10, 500*time.Millisecond)
 	spec.Workflows[0].Cores, spec.Deadline = 4, time.Minute
+	// Register submits the job, and records the submission for the invariants.
 	_, err := s.audit.Register(env, c, spec)
 	var refused *rpc.RemoteError
 	switch {

@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// clocks returns the scenarios of clocks that are wrong.
+// clocks returns the scenarios of clocks that are wrong. In each, Line is a summary, Sometimes lists the coverage
+// states that some run must reach, and InWorld says that it runs only in the simulator.
 func clocks() []*Scenario { return []*Scenario{skewedClocks(), gateClockJumps()} }
 
 // skewedClocks returns a scenario that finds the mutants F6-* (see testdata/mutants).
@@ -28,6 +29,8 @@ func skewedClocks() *Scenario {
 			sim.FaultWallSkew, sim.FaultWallDrift, sim.FaultWallJump, sim.FaultSteadyDrift,
 		},
 		FaultsFrom: time.Millisecond, FaultsUntil: 15 * time.Second,
+		// Aim adjusts the faults. fullPace keeps runs from saving CPU time with longer windows, a lower rate or slower
+		// heartbeats.
 		Aim:        func(f *sim.Faults) { f.Intensity = 12 },
 		needs:      fullPace,
 		Invariants: []string{invariant.LateEntries, invariant.Conservation},
@@ -41,7 +44,7 @@ func skewedClocks() *Scenario {
 				s.World.Node(topo.Worker(dc, 0)).SkewWall(skew)
 				// A worker corrects its clock when a stream begins, so only drift moves entries to other windows.
 				drift := check.Draw[int64](s.Run, "drift in "+topo.Datacenter(dc), 0, -45_000, -20_000, 45_000)
-				s.World.Node(topo.Worker(dc, 0)).DriftSteady(drift)
+				s.World.Node(topo.Worker(dc, 0)).DriftSteady(drift) // the monotonic clock, in parts per million
 			}
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.runTogether(env, c, []protocol.JobSpec{s.job("j-1", 20, 2*time.Second)})

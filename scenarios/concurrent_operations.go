@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// concurrentOperations returns the scenarios of clients that operate on the same jobs.
+// concurrentOperations returns the scenarios of clients that operate on the same jobs. In a Scenario, Aim narrows the
+// targets of its faults, and Sometimes lists the coverage states that it must reach.
 func concurrentOperations() []*Scenario { return []*Scenario{sameJobsAtOnce(), clientsGiveUp()} }
 
 // sameJobsAtOnce uses few idempotency keys, so that the operations of different clients overlap on the same jobs.
@@ -92,6 +93,7 @@ func (s *Stage) operate(env core.Env, c *client.Client, jobs map[string]string, 
 	var err error
 	switch {
 	case !known || what == "submit":
+		// The audit makes each call, and records it in a history. Register submits the job.
 		submitted, failed := s.audit.Register(env, c, spec)
 		if err = failed; err == nil {
 			jobs[spec.Name] = submitted.Job

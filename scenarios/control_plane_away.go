@@ -14,6 +14,9 @@ import (
 
 // controlPlaneAway returns the scenarios in which datacenters with several managers lose their gate for longer than
 // load may run without a gate.
+//
+// In a Scenario, InWorld means that it runs only in the simulator, Line describes it, and Sometimes lists the coverage
+// states that some run must reach.
 func controlPlaneAway() []*Scenario {
 	return []*Scenario{managersWithoutAGate(), jobEndsWithAFullDisk()}
 }
@@ -42,6 +45,7 @@ func managersWithoutAGate() *Scenario {
 			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
 		})),
 		Invariants: []string{
+			// Reference compares the outcome with a reference model of the load tester.
 			invariant.Reference, invariant.Conservation, invariant.NoStrayLoad, invariant.NoDoubleBooking,
 		},
 		Sometimes: []string{"a restarted gate continued a job", "a successor was opened", "a job was COMPLETED"},

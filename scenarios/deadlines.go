@@ -15,9 +15,9 @@ import (
 
 const deadlineFamily = "timeouts and deadlines with extensions"
 
-// deadlines returns the scenarios of jobs that reach a deadline or a timeout. In each, Sometimes lists the coverage
-// states that some run must reach, InWorld says that it runs only in the simulator, and Usual that it takes no rare
-// branches.
+// deadlines returns the scenarios of jobs that reach a deadline or a timeout. In each, Line is a summary, and Sometimes
+// lists the coverage states that some run must reach. InWorld says that it runs only in the simulator, and Usual that
+// it takes no rare branches.
 func deadlines() []*Scenario {
 	return []*Scenario{deadlineExtended(), deadlinePasses(), workflowStuck(), stuckLoadStops(), pausedIsNotStuck()}
 }
@@ -97,6 +97,7 @@ func workflowStuck() *Scenario {
 				stuck := s.chain("stuck", 2)
 				stuck.Workflows[0].Engine = check.Draw(s.Run, "engine", "scripted", "hangs")
 				stuck.Workflows[0].Plan.Duration = 12 * time.Second
+				// Stuck is how long a workflow may make no progress before it is given up.
 				stuck.Stuck, stuck.Deadline = 2*time.Second, 60*time.Second
 				rare := s.job("rare", 1, 10*time.Second)
 				rare.Workflows[0].Plan.Rate = load.Rate{Count: 1, Per: 4 * time.Second}
@@ -138,7 +139,7 @@ func stuckLoadStops() *Scenario {
 				spec.Workflows[0].Engine, spec.Workflows[1].Name = "hangs", "other"
 				s.await(env, s.mustSubmit(env, c, spec), longEnough)
 				if givenUpAt > 0 && (stoppedAt == 0 || stoppedAt > givenUpAt+5*time.Second) {
-					s.Run.Errorf("it was given up at %v, and its load was stopped at %v", givenUpAt, stoppedAt)
+					s.Run.Errorf("the workflow was given up at %v, and stopped at %v", givenUpAt, stoppedAt)
 				}
 				s.waitForRemoval(env)
 			})

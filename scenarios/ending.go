@@ -66,6 +66,7 @@ func (s *Stage) settle(env core.Env, cluster *settle.Cluster) {
 		for _, name := range s.audit.Shape.Servers() {
 			if node := s.World.Node(name); !node.HasTasks() {
 				node.Restart()
+				// Disturbed is the time until which nodes were down for other reasons than injected faults.
 				s.audit.Disturbed = max(s.audit.Disturbed, s.World.Now())
 			}
 		}
@@ -87,7 +88,8 @@ const maxProbedWorkers = 8
 // probe runs a short job on all cores, which must complete as on a new cluster.
 func (s *Stage) probe(env core.Env) {
 	ofScenario := s.cluster.Client
-	// The timeouts of a scenario's clients may be too short for any job, so only two of their settings are copied.
+	// The timeouts of a scenario's clients may be too short for any job, so only two of their settings are copied: how
+	// long a client waits for a push before it resubscribes, and its longest wait before a retry.
 	s.cluster.Client = func(c *client.Config) {
 		theirs := *c
 		ofScenario(&theirs)

@@ -32,7 +32,8 @@ func (s *Stage) inSmallWindows(name string, duration time.Duration) protocol.Job
 }
 
 // nameTakenWhileCutOff starts a second worker under the name of a worker that is cut off by a partition. The first
-// worker does not know of the second.
+// worker does not know of the second. Aim narrows the targets of the faults, and Sometimes lists the coverage states
+// that some run must reach.
 func nameTakenWhileCutOff() *Scenario {
 	return &Scenario{
 		ID: "name-taken-while-cut-off", Family: "fencing and zombies",
@@ -64,7 +65,7 @@ func nameTakenWhileCutOff() *Scenario {
 					s.cluster.RunWorker(env, 0, "w-other", topo.Worker(0, 0))
 				})
 				s.await(env, session, longEnough)
-				s.waitForRest(env, 3*time.Second+removalWait)
+				s.waitForRest(env, 3*time.Second+removalWait) // until all nodes have removed the job
 			})
 		},
 	}

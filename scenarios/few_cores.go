@@ -26,6 +26,7 @@ func inParallel() *Scenario {
 		Invariants: []string{
 			invariant.Together, invariant.Capacity, invariant.InTurn, invariant.Conservation, invariant.Liveness,
 		},
+		// Sometimes lists the coverage states that some run must reach.
 		Sometimes: []string{"a start waited for room", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {

@@ -18,7 +18,9 @@ import (
 const gateTimeout = 2 * time.Second
 
 // gateLoss returns the scenarios in which the gate stops responding during a job, in which managers and workers have
-// different timeouts, and in which two processes have the same name.
+// different timeouts, and in which two processes have the same name. In a Scenario, Aim narrows the targets of faults,
+// Sometimes lists the coverage states that a suite must reach, and InWorld says that the scenario can run only in a
+// simulated World. The invariant Once requires that each entry of statistics is applied only once.
 func gateLoss() []*Scenario {
 	return []*Scenario{gateBackInTheLastMoment(), timesDiffer(), sameName()}
 }
@@ -60,6 +62,7 @@ func gateBackInTheLastMoment() *Scenario {
 						-200*time.Millisecond, 100*time.Millisecond, 200*time.Millisecond, 300*time.Millisecond,
 						400*time.Millisecond, 600*time.Millisecond, 2*time.Second))
 					s.World.Node(topo.Gate).Resume()
+					// Tell the invariants that a node was down until now, although no fault was injected.
 					s.audit.Disturbed = s.World.Now()
 				}
 				whole := s.job("whole", 20, 2*time.Second)

@@ -18,7 +18,9 @@ import (
 
 const restartFamily = "gate restarts"
 
-// gateRestarts returns the scenarios of a gate that keeps its jobs in a ledger.
+// gateRestarts returns the scenarios of a gate that keeps its jobs in a ledger. They run only in a simulated World
+// (InWorld). Sometimes lists the coverage states that a scenario must reach. The faults of a disk are rates per 1,000
+// writes.
 func gateRestarts() []*Scenario {
 	return []*Scenario{
 		gateRestartsInMidRun(), gateRestartsWithAQueue(), gateRestartsDuringCancel(), gateWithABadDisk(),
@@ -224,7 +226,7 @@ func gateAwayAtTheDeadline() *Scenario {
 				gate.Crash()
 				s.sleep(env, check.Draw(s.Run, "it is down for", 8*time.Second, 5*time.Second, 12*time.Second))
 				gate.Restart()
-				s.audit.Disturbed = s.World.Now()
+				s.audit.Disturbed = s.World.Now() // the invariants learn until when a node was down
 				if result, ok := s.await(env, session, longEnough); ok && result.State != protocol.JobCompleted {
 					s.Run.Errorf("the job is %v, must be COMPLETED: %s", result.State, result.Message)
 				}

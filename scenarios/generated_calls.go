@@ -41,6 +41,7 @@ const (
 
 func generatedCalls() *Scenario {
 	return &Scenario{
+		// InWorld: the scenario runs only in a simulated World. Usual: its runs seldom take rare branches.
 		ID: "generated-calls", InWorld: true, Usual: true, splitsAdoptions: true,
 		realistic: true,
 		Line: "any blocking call meets a stop, a cancellation or a timeout, and any message, also of the ledger, is " +
@@ -180,7 +181,7 @@ func (r *callsRun) directorOf(node string) director { return director{r, node} }
 // Aim implements intercept.Director. It draws whether the node is stopped at a blocking call, or the call times out, or
 // both. The first client runs the script, so it is never stopped.
 func (d director) Aim(site *intercept.Site) (stalls bool) {
-	if detector.Built {
+	if detector.Built { // with -race, hide the scenario's own work from the race detector
 		defer detector.Hide().Restore()
 	}
 	isRefused := d.refused == d.node && d.World.Chance(choice.Fault, "a fault follows a full queue", 1, 2)
@@ -203,7 +204,7 @@ func (d director) Aim(site *intercept.Site) (stalls bool) {
 		if d.node == topo.Client(1) {
 			down = forGood
 		}
-		d.restart(d.node, true, down, d.begin(""))
+		d.restart(d.node, true, down, d.begin("")) // true: the node shuts down instead of crashing
 	}
 	return fault != stop
 }
@@ -263,7 +264,7 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 		return // The reference model judges the error.
 	}
 	job, session := submitted.Job, c.Follow(submitted)
-	r.audit.Witness(c, session, spec)
+	r.audit.Witness(c, session, spec) // the invariants check what this session receives
 	dawdle := func(protocol.JobStatus) { _ = env.Sleep(context.Background(), 300*time.Millisecond) }
 	_, _ = session.Subscribe("slow", client.Callbacks{Status: dawdle})
 	_, _ = r.audit.Status(env, c, job)

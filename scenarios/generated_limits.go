@@ -20,6 +20,9 @@ import (
 
 // The other generated scenarios leave the cluster ample time and memory, and heal every fault soon. The scenarios of
 // this file draw tight deadlines, small buffers and long outages.
+//
+// In a Scenario, InWorld says that it runs only in a simulated World, and Usual that it seldom takes rare branches.
+// Sometimes lists the coverage states that it must reach. Vary draws what differs between runs, before any node boots.
 
 func generatedTightDeadlines() *Scenario {
 	return &Scenario{
@@ -35,6 +38,7 @@ func generatedTightDeadlines() *Scenario {
 			s.Shape.Clients = min(s.Shape.Clients, 2)
 			g.narrow, g.counts, g.pause = (*generate.Jobs).CompeteForCores, []int{2}, time.Second
 			g.durations = []time.Duration{700 * ms, 300 * ms, 500 * ms, 900 * ms}
+			// A margin is the time between the end of a job's load and its deadline.
 			g.margins = []time.Duration{400 * ms, 200 * ms, 300 * ms, 800 * ms}
 		},
 		Body: func(s *Stage) {
@@ -144,6 +148,7 @@ func generatedLongOutages() *Scenario {
 			s.Shape.Manager = func(s *Stage, dc int, c *manager.Config) {
 				c.ExtraFill = s.pressure("pressure on "+topo.Manager(dc), 6)
 			}
+			// Moments are further kinds of facts at which a fault may be aimed.
 			g.moments = slices.Repeat([]moment{momentOf[fact.Level]("a level changes")}, 10)
 			kinds := []faultName{managerRestart, managerRestart, managerRestart, stopManager, workerRestart}
 			if gates == threeOfThem {

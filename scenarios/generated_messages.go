@@ -29,6 +29,9 @@ const (
 	quickGateTimeout = 7 * time.Second
 )
 
+// generatedMessages returns the scenario generated-messages. InWorld means that it runs only in simulation, and
+// splitsAdoptions that a manager may adopt a job in several messages. Line is its description, Sometimes has its
+// coverage states, and Vary draws what differs between runs.
 func generatedMessages() *Scenario {
 	return &Scenario{
 		ID: "generated-messages", InWorld: true, splitsAdoptions: true,
@@ -104,6 +107,7 @@ func (r *settlingRun) observe(o sim.Observation) {
 		r.running[f.Stream] = o
 	case fact.Leads:
 		if f.Term == 0 && r.Shape.Standbys == 0 {
+			// Unreachable fails the run, and settled is the key of that failure.
 			r.Run.Unreachable(settled, "%s stands by, and no other manager is alive", o.Node)
 		}
 	case fact.LoadEnded:
@@ -114,6 +118,7 @@ func (r *settlingRun) observe(o sim.Observation) {
 // play is the client's script: it draws the faults, submits a job, and checks the recovery.
 func (r *settlingRun) play(env core.Env, c *client.Client) {
 	r.client, r.total = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
+	// Swarm draws a random subset of these kinds for the run.
 	kinds := check.Swarm(r.Run, "faults", gateRestart, managerRestart, managerRestart, stopManager, workerRestart,
 		stopWorker, isolateWorker, gateAway, ledgerFails, rejectAll, userCancels, userCancels, userChanges, userSubmits,
 		crashSender, crashSender, crashReceiver, crashReceiver, isolateManager, loseMethod, loseMethod, userReturns)
@@ -125,7 +130,7 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 			return aimedFault{kind: crashSender}
 		}
 	}
-	r.open(r.drawOpening())
+	r.open(r.drawOpening()) // An opening is a scripted sequence of late or lost messages.
 	r.start(env, r.drawJob())
 	r.requirePromptRecovery(env)
 	if r.jobs[0].continues {
@@ -222,7 +227,7 @@ func (r *settlingRun) requirePromptRecovery(env core.Env) {
 	for calm := time.Duration(0); calm < promptly; {
 		r.sleep(env, poll)
 		calm += poll
-		if r.unsettled > 0 {
+		if r.unsettled > 0 { // unsettled counts the faults that last, or after which the cluster is still settling.
 			calm = 0
 		}
 	}
@@ -230,6 +235,7 @@ func (r *settlingRun) requirePromptRecovery(env core.Env) {
 		r.Run.Unreachable(settled, "a call of the client has no response")
 	}
 	for _, j := range r.jobs {
+		// Books has all that the session has received, and Final is the job's result.
 		attempts, ended := r.attemptsOf(j.Job()), j.Books().Final != nil
 		switch {
 		case j.continues && (ended || attempts != r.Shape.Datacenters*int(r.Shape.Cores)):

@@ -15,9 +15,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// generatedInterruptions runs randomly drawn jobs while gates and managers restart and connections fail. In the
-// scenarios of this file, aimFaults times each fault to hit an event of the run; its last arguments are the possible
-// numbers of faults.
+// generatedInterruptions runs randomly drawn jobs while gates and managers restart and connections fail.
+//
+// In the scenarios of this file, InWorld says that a scenario runs only in the simulator, and Usual that it seldom
+// takes rare branches. Line is a summary, Sometimes lists the coverage states that some run must reach, and Vary draws
+// what differs between runs. aimFaults times each fault to hit an event of the run; its last arguments are the possible
+// numbers of faults. With splitsAdoptions, a manager may adopt a job in one message for each workflow.
 func generatedInterruptions() *Scenario {
 	return &Scenario{
 		ID: "generated-interruptions", InWorld: true, Usual: true, splitsAdoptions: true,
@@ -108,6 +111,7 @@ func generatedSuccessors() *Scenario {
 					f.lasts = check.Draw(s.Run, label+" lasts", forGood, 0, second)
 				}
 				kinds = []faultName{managerRestart, managerRestart, gateRestart, userActs, userActs}
+				// moments are further kinds of events at which faults may be aimed.
 				g.moments = slices.Repeat([]moment{momentOf[fact.StreamClosed]("an attempt is closed")}, 40)
 				return f
 			}, 2)
@@ -165,7 +169,9 @@ func (s *Stage) retryQuickly(heartbeat, silence time.Duration) {
 	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
 		c.Heartbeat, c.Suspected, c.Dead, c.Grace = heartbeat, 3*heartbeat, silence, 0
 		c.CallTimeout, c.RetryMost = timeout, retry
-		if g.faults == nil { // Only aimed faults overload a manager.
+		// Only aimed faults overload a manager; g.faults is set if a script injects the faults instead. ExtraFill, from
+		// 0 to 1, adds to the manager's backpressure.
+		if g.faults == nil {
 			c.ExtraFill = func() float64 { return float64(min(g.overloads, 1)) }
 		}
 	})

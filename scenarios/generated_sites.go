@@ -28,12 +28,15 @@ const (
 
 func generatedSites() *Scenario {
 	return &Scenario{
+		// InWorld restricts the scenario to the simulator, and Usual makes rare branches seldom. With watchesValues,
+		// some runs check that published values do not change.
 		ID: "generated-sites", InWorld: true, Usual: true, watchesValues: true,
 		Line: "any call is refused, or delayed until a leader, a connection or the job has changed: " +
 			"that only costs time, and the cluster is as new afterwards",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
 		Invariants: []string{invariant.Reference, invariant.StoredFirst, invariant.SameDeadline},
-		Sometimes:  []string{model.Interrupted, "a manager adopted attempts", "a change was confirmed", wasAsNew},
+		// wasAsNew is reached if no role holds more tasks or entries after all jobs have expired than at its start.
+		Sometimes: []string{model.Interrupted, "a manager adopted attempts", "a change was confirmed", wasAsNew},
 		Vary: func(s *Stage) {
 			const ms = time.Millisecond
 			b := s.newBurst(check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, gateWithDisk, gateWithDisk,
@@ -117,7 +120,7 @@ func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 		s.Shape.Gate = afterGate(s.Shape.Gate, func(c *gate.Config) { c.ClientJobs, c.ClientRate = 0, 0 })
 	}
 	if check.Draw(s.Run, "jobs compete", false, false, true) {
-		s.Shape.Cores, g.narrow = 1, (*generate.Jobs).Compete
+		s.Shape.Cores, g.narrow = 1, (*generate.Jobs).Compete // Compete restricts the generated jobs
 	}
 	if check.Draw(s.Run, "the target is slow", false, false, true) {
 		s.Shape.Script.Latency = 800 * time.Millisecond
@@ -158,6 +161,7 @@ func (b *burst) begin(at, after time.Duration, first faultName) {
 		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {
+			// aimer.begin records that a fault begins, and returns the function that records its end.
 			b.World.After(siteDelay, "site", b.aimer.begin(""))
 		},
 	}

@@ -153,7 +153,7 @@ func (s *Stage) visit(env core.Env) {
 // An hour of jobs leaves nothing behind, and all other invariants hold, too.
 func TestAnHourLeavesNoResidue(t *testing.T) {
 	t.Parallel()
-	rounds := need.AtFull(need.Of(2, 6), 60)
+	rounds := need.AtFull(need.Of(2, 6), 60) // 2 rounds in a quick test run, 6 in a long one, 60 in a full one
 	outcome := check.Execute(check.Settings{Name: "hour", Chooser: choice.NewSeeded(1)},
 		hour{rounds: rounds}.scenario().Play)
 	require.Nil(t, outcome.Failure)

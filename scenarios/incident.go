@@ -44,6 +44,7 @@ func FromIncident(name string, data []byte) (*Scenario, error) {
 		// shows, and stored failure files would then not replay as recorded.
 		ignoresRules: true,
 
+		// InWorld: the scenario runs only in the simulator. Usual: it takes no rare branches. Line is its description.
 		ID: in.ID(), Family: "incidents", Line: "what has happened to a real job", InWorld: true, Usual: true,
 		Shape: Shape{Datacenters: script.Datacenters, Workers: script.Workers, Cores: script.Cores, Clients: 1},
 		Vary:  func(s *Stage) { s.incident = newIncidentRun(s, script) },
@@ -120,6 +121,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	s.keepFor(incidentRetention)
 	r.declareFaults()
 	r.withholdCores()
+	// WithoutCauses skips a slow check of the causal order of clients' callbacks, here in seven of eight runs.
 	s.audit.WithoutCauses = check.Draw(s.Run, "without causes", true, true, true, true, true, true, true, false)
 	s.watch(r.follow)
 	return r
@@ -191,7 +193,7 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 	for i, f := range r.script.Faults {
 		r.schedule(f, fmt.Sprintf("fault %d (%s)", i+1, f.Kind))
 	}
-	if r.script.Observed > 0 {
+	if r.script.Observed > 0 { // the real job was still unfinished at this time
 		r.Host.Workload(topo.Client(0), "observe", func(env core.Env) {
 			r.sleep(env, r.script.Observed)
 			r.judgeStatus(env)
@@ -199,6 +201,7 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 	}
 	const patience = 5 * time.Minute // the invariants have tighter bounds
 	gateLost := r.script.Has(incident.GateLost)
+	// audit.Disturbed is the time until which nodes are down or unreachable.
 	for r.pending+r.open > 0 ||
 		r.endedAt == 0 && !gateLost && r.World.Now() < r.audit.Disturbed+spec.Deadline+patience {
 		r.sleep(env, time.Second)

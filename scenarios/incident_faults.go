@@ -67,7 +67,7 @@ func (r *incidentRun) schedule(f incidents.Fault, label string) {
 }
 
 // injectFault injects a fault for a duration. r.begin tells the invariants that a fault begins, and returns the
-// function that reports its end.
+// function that reports its end. Its argument is the worker that the fault affects, or "" for other nodes.
 func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Duration) {
 	if f.Permanent {
 		lasts = forGood

@@ -288,6 +288,8 @@ func TestAnOutageIsRecordedAndReproduced(t *testing.T) {
 
 			scenario, err := FromIncident("the file", in.Encode())
 			require.NoError(t, err)
+			// Probed: -1 turns off the check for real timers and stray goroutines, and TwinEvery: -1 the check for
+			// determinism. Up to Further additional runs try to reach the state in Sometimes.
 			report := simtest.CheckWith(t, simtest.Options{
 				Probed: -1,
 				Seeds:  need.AtFull(2, 50), Further: 10, TwinEvery: -1, Sometimes: []string{"outcome: " + o.outcome},
@@ -314,7 +316,7 @@ func requireEvents(t *testing.T, want []dated, events []incident.Event) {
 		require.GreaterOrEqual(t, i, 0, "the record lacks %v", w)
 		events = slices.Delete(events, i, i+1)
 	}
-	require.Empty(t, events, "these have not happened")
+	require.Empty(t, events, "the record has unexpected events")
 }
 
 // record runs the outage, and returns the file that its user would pass to `sim --incident`.
@@ -323,6 +325,7 @@ func (o outage) record(t *testing.T) (file []byte) {
 	if o.shape.Workers == 0 {
 		o.shape.Workers = 2
 	}
+	// InWorld restricts the scenario to the simulator, and Usual turns off rare branches.
 	scenario := &Scenario{
 		ID: "outage", Shape: o.shape, InWorld: true, Usual: true,
 		Vary: func(s *Stage) { s.keepFor(2 * time.Minute) },
@@ -364,5 +367,6 @@ func (o outage) play(a actor) (file []byte, err error) {
 		return outcome.IncidentJSON(status)
 	}
 	result, _ := session.Wait(a.env.Context()) // without a gate, it is the result so far
+	// Books returns what the client has recorded of the job, including its latest status.
 	return (&outcome.Ending{Result: &result, Status: session.Books().Status}).JSON()
 }

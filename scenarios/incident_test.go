@@ -30,6 +30,8 @@ func TestIncidents(t *testing.T) {
 		require.NoError(t, err)
 		t.Run(s.ID, func(t *testing.T) {
 			t.Log(path)
+			// TwinEvery runs every 64th seed twice, to check determinism. Probed is the number of seeds that are
+			// checked for real timers and stray goroutines.
 			o := simtest.Options{Scenario: s.ID, Seeds: need.Of(8, 64), TwinEvery: 64, Probed: probed()}
 			simtest.CheckWith(t, o, s.Play)
 		})
@@ -93,6 +95,7 @@ func TestEachEventOfAnIncidentRecursInItsRuns(t *testing.T) {
 			case incident.Resumed:
 				r.Events = append(r.Events, incident.Event{Kind: incident.Paused, From: 500, Until: 500})
 			}
+			// Up to 200 further runs may be made to reach the coverage state in Sometimes.
 			checkRecord(t, r, simtest.Options{
 				Seeds: 2, Further: 200, Sometimes: []string{"the gate recorded: " + string(kind)},
 			})

@@ -24,6 +24,7 @@ type injection struct {
 	gate, manager, worker string // the nodes that the fault may hit
 }
 
+// newInjection aims a fault at the nodes on the path from the worker f.near to the client.
 func (s *Stage) newInjection(f fault, a *aimer) *injection {
 	return &injection{
 		Stage: s, fault: f, aimer: a, gate: cmp.Or(s.audit.Leader().Node, topo.Gate),
@@ -41,6 +42,8 @@ func (u *userRun) inject(env core.Env, f fault) {
 	if f.isWhole {
 		f.pieces = nil
 	}
+	// f.pieces has the fractions of f.lasts at which the fault pauses. A pause lasts for f.gap or, if that is 0, until
+	// the gate has applied another entry.
 	for n, end := range append(slices.Clip(f.pieces), 1) {
 		left := func() time.Duration { return max(began+time.Duration(end*float64(f.lasts))-u.World.Now(), 0) }
 		if n > 0 {
@@ -97,7 +100,9 @@ func (i *injection) pause(name string) {
 func (i *injection) suspend(name string) {
 	if node := i.World.Node(name); node.Up() && !node.Paused() {
 		i.audit.Suspend(name, i.lasts)
-		i.audit.Disturbed = max(i.audit.Disturbed, i.World.Now()+i.lasts+2*time.Second) // until heartbeats reveal it
+		// Disturbed is the time until which invariants allow nodes to be unreachable. Heartbeats need a while to reveal
+		// the suspension.
+		i.audit.Disturbed = max(i.audit.Disturbed, i.World.Now()+i.lasts+2*time.Second)
 	}
 }
 

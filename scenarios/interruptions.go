@@ -20,6 +20,10 @@ import (
 const interruptionFamily = "interruptions that clients must not notice"
 
 // interruptions returns the scenarios of faults that a client's retries and the ledger hide completely.
+//
+// In these scenarios, InWorld means that the scenario runs only in simulation, and Usual that it takes no rare
+// branches. Sometimes lists the coverage states that some run must reach, and Vary changes the setup before any node
+// boots.
 func interruptions() []*Scenario {
 	return []*Scenario{
 		outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),
@@ -51,6 +55,7 @@ func outagesDoNotAddUp() *Scenario {
 
 func (s *Stage) waitThroughOutages(env core.Env, c *client.Client) {
 	session := s.mustSubmit(env, c, s.job("j", 2, 35*time.Second))
+	// disturb runs the function, and has the invariants about durations allow for the faults in it.
 	s.disturb(env, func() {
 		for range 3 {
 			s.sleep(env, 4*time.Second)
@@ -139,6 +144,7 @@ func (s *Stage) submitAcrossRestart(env core.Env, c *client.Client) {
 		s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
 		s.World.After(check.Draw(s.Run, "the partition lasts", 3*time.Second, 5*time.Second), "heal", s.World.Heal)
 		s.crashFor(env, topo.Gate, 0)
+		// Register submits the job again, with its name as the idempotency key.
 		if job, err := s.audit.Register(env, c, first); !errors.Is(err, rpc.NotFound) {
 			s.Run.Errorf("the key of a forgotten job gives %+v and the error %v, must be refused", job, err)
 		}
@@ -241,7 +247,7 @@ func keysOfTeams() *Scenario {
 		Vary: func(s *Stage) {
 			s.audit.KeysOfTeams, s.Shape.Clients, s.Shape.Certificates = true, 3, true
 			s.Shape.Gate = func(c *gate.Config) { c.Policy, c.Retention = generate.OpenPolicy(), time.Minute }
-			s.audit.Disturbed = 3 * time.Second
+			s.audit.Disturbed = 3 * time.Second // until then, nodes may be down
 		},
 		Body: func(s *Stage) {
 			s.World.After(2*time.Second, "restart", s.World.Node(topo.Gate).Restart)

@@ -21,7 +21,7 @@ func rogueEntries() *Scenario {
 			"or of streams that are unknown or not its own: no entries of other nodes are lost",
 		Shape:      Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 4},
 		Invariants: []string{invariant.Conservation, invariant.Once, invariant.TerminalState, invariant.Liveness},
-		Sometimes: []string{
+		Sometimes: []string{ // the coverage states that the scenario must reach
 			"a malformed entry was refused", "an entry of an unknown stream was refused",
 			"an entry of a foreign worker was refused", "an entry came before its turn",
 			"an entry was applied after the end", "the rogue was in order to its end",

@@ -61,6 +61,7 @@ func (s *Stage) mustComplete(env core.Env, c *client.Client, specs []protocol.Jo
 // simulated World.
 func (s *Stage) slow(node string) {
 	if s.World != nil {
+		// The numbers are the relative weights of stalls of 0, 0.1, 1, 10 and 100 ms.
 		s.World.Node(node).SetStalls(sim.StallWeights{6000, 2400, 1400, 190, 10})
 	}
 }

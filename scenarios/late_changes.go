@@ -15,6 +15,7 @@ import (
 )
 
 // changeDuringFailover raises a job's rate at about the time of a crash of the manager that must forward the change.
+// InWorld says that the scenario runs only in the simulator.
 func changeDuringFailover() *Scenario {
 	return &Scenario{
 		ID: "change-during-failover", Family: "changes of the load", InWorld: true,
@@ -48,6 +49,8 @@ func (s *Stage) raiseRate(env core.Env, c *client.Client) {
 	}
 	s.watchForBursts(env, raised, 10*time.Second)
 	result, ok := s.await(env, session, longEnough)
+	// Books compares the planned arrivals with the counted arrivals. CutOff counts the arrivals that a worker has not
+	// sent because it had lost its managers, or learned too late of a change.
 	if ok && result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.CutOff] > 0 {
 		s.Run.Reached("a worker learned late of a change")
 	}
@@ -58,6 +61,7 @@ func (s *Stage) raiseRate(env core.Env, c *client.Client) {
 func (s *Stage) watchForBursts(env core.Env, perSecond float64, duration time.Duration) {
 	const interval = 250 * time.Millisecond
 	received := func() (sum uint64) {
+		// Truth records what the workers have really sent. Released counts the requests that have reached the target.
 		for _, e := range s.Truth.Streams() {
 			sum += e.Released
 		}

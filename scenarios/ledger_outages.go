@@ -108,7 +108,7 @@ func (s *Stage) awaitLoad(env core.Env, c *client.Client, job string) {
 
 func revisionWithoutLedger() *Scenario {
 	return &Scenario{
-		ID: "revision-without-ledger", Family: restartFamily, InWorld: true,
+		ID: "revision-without-ledger", Family: restartFamily, InWorld: true, // InWorld: it runs only in simulation
 		Line: "the measurements of a datacenter arrive after the end of the job, while its gate cannot write " +
 			"or crashes: the client learns the revised result",
 		Shape: onSlowDisk(Shape{
@@ -119,6 +119,7 @@ func revisionWithoutLedger() *Scenario {
 			invariant.AggregateOnce, invariant.Conservation, invariant.Once, invariant.TerminalState,
 			invariant.ClientOrder,
 		},
+		// Sometimes lists the coverage states of the scenario.
 		Sometimes: []string{
 			"a job was PARTIAL", "a result was revised", "a result came after the end", "a restarted gate had a result",
 		},
@@ -139,6 +140,8 @@ func revisionWithoutLedger() *Scenario {
 					}
 				})
 				s.sleep(env, 12*time.Second)
+				// A session's Books have what the client has received. A result's Books are Balanced if they account
+				// for every planned arrival.
 				if final := session.Books().Final; final == nil || final.Revision < 2 || !final.Books.Balanced() {
 					s.Run.Unreachable("a late result was lost", "the client has %+v", final)
 				}

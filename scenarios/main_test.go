@@ -16,7 +16,7 @@ func TestMain(m *testing.M) {
 		runtime.MemProfileRate = 0
 	}
 	if !isSet("rapid.checks") {
-		_ = flag.Set("rapid.checks", need.Of("25", "100")) // package rapid defines it
+		_ = flag.Set("rapid.checks", need.Of("25", "100")) // 25 at the test level quick; package rapid defines the flag
 	}
 	defer garbage.CollectLessOften(800)()
 	m.Run()

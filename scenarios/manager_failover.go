@@ -17,6 +17,9 @@ import (
 const failoverFamily = "manager failover"
 
 // managerFailover returns the scenarios of managers that crash, are replaced, or return.
+//
+// In a Scenario, Line is the description, Aim narrows the targets of faults, Sometimes lists the coverage states that
+// some run must reach, and InWorld means that the scenario runs only in the simulator.
 func managerFailover() []*Scenario {
 	return []*Scenario{
 		managerRestarts(), managerAndWorkersDie(), oldManagerReturns(), managerRestartsUnderCancel(),
@@ -200,7 +203,7 @@ func managerReplacedAfterCancel() *Scenario {
 				_, _ = s.audit.Cancel(env, c, session.Job(), "enough")
 				s.sleep(env, check.Draw(s.Run, "it is down for", 500*time.Millisecond, 0, time.Second))
 				manager.Restart()
-				s.audit.Disturbed = s.World.Now()
+				s.audit.Disturbed = s.World.Now() // nodes were down until now
 				s.await(env, session, longEnough)
 			})
 		},
@@ -260,6 +263,8 @@ func managerLostAfterTheEnd() *Scenario {
 					s.World.Node(topo.Manager(1)).Restart()
 				})
 				s.sleep(env, 8*time.Second)
+				// session.Books is all that the client has received. The result's Books are balanced if they account
+				// for every planned arrival.
 				if final := session.Books().Final; final == nil || final.Revision < 2 || !final.Books.Balanced() {
 					s.Run.Unreachable("a lost manager's result was lost", "the client has %+v", final)
 				}

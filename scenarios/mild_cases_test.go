@@ -31,6 +31,7 @@ type mildCase struct {
 func mustCostNothing(t *testing.T, shape Shape, length time.Duration, script func(mildCase)) {
 	t.Helper()
 	shape.Datacenters, shape.Workers, shape.Cores = 1, 2, 1
+	// InWorld: the scenario runs only in the simulator. Usual: it takes no rare branches.
 	sc := Scenario{InWorld: true, Usual: true, Shape: shape}
 	sc.Vary = func(s *Stage) {
 		s.audit.Mild = true
@@ -66,7 +67,7 @@ func TestRejectMovesNoRequestToAnotherWindow(t *testing.T) {
 		m.sleep(m.env, 4*time.Second)
 		fill = 0
 		m.await(m.env, m.session, longEnough)
-		books := m.session.Books()
+		books := m.session.Books() // the accumulated content of all pushes to the client
 		windows := books.Windows()
 		require.GreaterOrEqual(m.Run, len(windows), 40)
 		for _, w := range windows {

@@ -24,7 +24,9 @@ const (
 	maxStartGap = 7 * time.Second
 )
 
-// narrowLinks returns the scenario in which a large job is sent over links with little bandwidth.
+// narrowLinks returns the scenario in which a large job is sent over links with little bandwidth. It runs only in
+// simulation (InWorld), and takes no rare branches (Usual). Sometimes lists the coverage states that some run must
+// reach.
 func narrowLinks() *Scenario {
 	return &Scenario{
 		ID: "narrow-links", Family: "mild faults", InWorld: true, Usual: true, realistic: true,

@@ -25,7 +25,8 @@ type move struct {
 	fault  faultName
 }
 
-// drawOpening draws the moves with which a run begins. Three of four runs have none.
+// drawOpening draws the moves with which a run begins. Three of four runs have none. A settlingRun is a run in which
+// the cluster must recover fully after each fault.
 func (r *settlingRun) drawOpening() []move {
 	// usual and late are delays. replyTo, followed by a method, is the name that MessageKinds gives to a reply.
 	const usual, late, replyTo = time.Millisecond, quickTimeout * 4 / 5, "frame 2 of "
@@ -63,6 +64,7 @@ func (r *settlingRun) open(moves []move) {
 		if len(moves) == 0 || r.total == 0 || isOfLedger(p) || methodOf(kinds.Of(p.Body)) != moves[0].method {
 			return sim.NextRule()
 		}
+		// aimAt makes the packet the target of the next fault, and returns a worker near its sender or receiver.
 		m, label, near := moves[0], "move "+number(len(moves)), r.aimAt(p, moves[0].method)
 		r.World.After(2*m.delay, "aim", func() {
 			if f := r.drawFault(label, []faultName{m.fault}); f.kind != "" {

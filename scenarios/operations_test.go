@@ -122,14 +122,14 @@ func (u *user) submit(o operation) {
 	if errors.Is(err, rpc.Conflict) {
 		// The client that submitted first may not have its response yet.
 		known := taken && payload == o.Payload
-		assert.False(u.stage.Run, known, "%s: refused what was taken before: %v", u.name, err)
+		assert.False(u.stage.Run, known, "%s: a repetition of an accepted submission was refused: %v", u.name, err)
 		return
 	}
 	require.NoError(u.stage.Run, err)
 	if !taken {
 		u.keys.payloads[o.Key], u.keys.jobs[o.Key] = o.Payload, job.Job
 	}
-	require.Equal(u.stage.Run, u.keys.payloads[o.Key], o.Payload, "%s: another payload was taken", u.name)
+	require.Equal(u.stage.Run, u.keys.payloads[o.Key], o.Payload, "%s: one key, two payloads", u.name)
 	require.Equal(u.stage.Run, u.keys.jobs[o.Key], job.Job, "%s: one key, two jobs", u.name)
 	if u.sessions[o.Key] == nil || u.closed[o.Key] {
 		u.sessions[o.Key], u.closed[o.Key] = u.client.Follow(job), false

@@ -18,7 +18,7 @@ import (
 // rateChanges is a scenario in which a client changes the load of a job while nodes die, or cannot reach each other.
 func rateChanges() *Scenario {
 	return &Scenario{
-		ID: "rate-changes", Family: "changes of the load", InWorld: true,
+		ID: "rate-changes", Family: "changes of the load", InWorld: true, // InWorld: it runs only in simulation
 		Line: "a client changes the rate and pauses while nodes crash or are cut off: " +
 			"no confirmed change is lost, no arrival is sent twice, and the result has the changed plan",
 		Shape: Shape{
@@ -30,6 +30,7 @@ func rateChanges() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash, sim.FaultPartitionPartial, sim.FaultCut},
 		FaultsFrom: time.Second, FaultsUntil: 6 * time.Second,
+		// Aim selects the targets of faults, and Sometimes lists the coverage states.
 		Aim: func(f *sim.Faults) {
 			targetNodes(f, topo.Gate, topo.Manager(0), topo.Worker(0, 0), topo.Worker(0, 1))
 			f.Intensity = 3
@@ -78,9 +79,9 @@ func (s *Stage) changeJob(env core.Env, c *client.Client) {
 		cancel()
 		confirmed = confirmed && err == nil
 		if missed {
-			s.sleep(env, shortDead+shortGrace)
+			s.sleep(env, shortDead+shortGrace) // until the manager has given up the worker's load
 			s.World.Heal()
-			s.audit.Disturbed = s.World.Now()
+			s.audit.Disturbed = s.World.Now() // The invariants allow for unreachable nodes until now.
 		}
 	}
 	if confirmed {

@@ -46,6 +46,7 @@ func (s *Stage) twoWorkflows(name string) protocol.JobSpec {
 
 // read finds a job by its key, and reads its statistics until the job has ended. nth is the number of this reader.
 func (s *Stage) read(env core.Env, c *client.Client, nth int, spec protocol.JobSpec) {
+	// Register submits the job with its name as the idempotency key, so it returns the job if that exists already.
 	job, err := s.audit.Register(env, c, spec)
 	if err != nil {
 		s.Run.Errorf("the job's reader did not find it: %v", err)

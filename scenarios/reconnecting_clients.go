@@ -16,7 +16,8 @@ import (
 const followFamily = "status and replay"
 
 // reconnectingClients returns the scenarios in which clients lose their connections, crash, or begin to follow a job
-// late.
+// late. In a Scenario, Line is a one-line description, Aim narrows the targets of faults, and Sometimes lists the
+// coverage states that some run must reach.
 func reconnectingClients() []*Scenario {
 	return []*Scenario{brokenConnections(), clientDies(), clientResumes()}
 }
@@ -132,7 +133,7 @@ func clientResumes() *Scenario {
 				if first == nil {
 					return // the first client's submission is delayed
 				}
-				has := first.Books().Pushes
+				has := first.Books().Pushes // the number of pushes that the first client has received
 				session := s.attach(c, first.Job(), check.Draw(s.Run, "from", has, has/2, 0))
 				s.awaitAny(env, session)
 				s.waitForRemoval(env)

@@ -51,7 +51,7 @@ var flawedPrograms = map[string]func(*check.Run){
 	},
 	"drawn-setting": func(r *check.Run) {
 		size := check.Draw(r, "size", 1, 2, 4, 8)
-		kinds := check.Swarm(r, "kinds", "read", "write")
+		kinds := check.Swarm(r, "kinds", "read", "write") // draws a subset of the values
 		if size == 8 && len(kinds) == 2 {
 			r.Unreachable("the setting is refused", "size %d with %v", size, kinds)
 		}
@@ -92,6 +92,7 @@ var flawedPrograms = map[string]func(*check.Run){
 		})
 		kinds := []sim.FaultKind{sim.FaultCrash, sim.FaultSlowDisk, sim.FaultFailingDisk}
 		nodes := map[sim.FaultKind][]string{kinds[0]: {"store"}, kinds[1]: {"store"}, kinds[2]: {"store"}}
+		// NoSwarm enables all these kinds of faults, instead of a random subset.
 		require.NoError(r, w.Inject(sim.Faults{Kinds: kinds, Nodes: nodes, Until: 2 * time.Second, NoSwarm: true}))
 		w.Workload(w.AddNode("clock", nil), "wait", func(env core.Env) { _ = env.Sleep(env.Context(), 3*time.Second) })
 		w.Run()
@@ -129,9 +130,9 @@ func writeSectors(env core.Env, disk core.Disk) error {
 	return err
 }
 
-// echoes has a client call an echo server 200 times, and passes each round-trip time and error to answered. It injects
+// echoes has a client call an echo server 200 times, and passes each round-trip time and error to onResult. It injects
 // every kind of fault, unless c turns off stalls (delays of tasks).
-func echoes(r *check.Run, c sim.Config, answered func(*sim.World, time.Duration, error)) *sim.World {
+func echoes(r *check.Run, c sim.Config, onResult func(*sim.World, time.Duration, error)) *sim.World {
 	w := r.World(c)
 	server := w.AddNode("server", func(env core.Env) {
 		endpoint, err := env.Listen("tcp", "server:1")
@@ -153,7 +154,7 @@ func echoes(r *check.Run, c sim.Config, answered func(*sim.World, time.Duration,
 			if err = endpoint.Send(ctx, "server:1", core.Message{Body: []byte("hello")}); err == nil {
 				_, _, err = endpoint.Recv(ctx)
 			}
-			answered(w, env.Now().Sub(before), err)
+			onResult(w, env.Now().Sub(before), err)
 			cancel()
 			_ = env.Sleep(env.Context(), 50*time.Millisecond)
 		}
@@ -174,7 +175,7 @@ func TestFailuresOfReleasedVersionsReplay(t *testing.T) {
 	for name, program := range flawedPrograms {
 		t.Run(name, func(t *testing.T) {
 			scenario := check.Scenario(name, program)
-			if need.Record() != "" {
+			if need.Record() != "" { // the folder that the flag -record names
 				recordFailure(t, scenario)
 				return
 			}

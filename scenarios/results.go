@@ -34,7 +34,7 @@ func resultsTwice() *Scenario {
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 4500 * time.Millisecond,
 		Aim:        controlPlane(2),
 		noSwarm:    true,
-		needs:      fullPace,
+		needs:      fullPace, // no run may save time with longer windows, a lower rate or slower heartbeats
 		Invariants: []string{invariant.Duplicates, invariant.AggregateOnce, invariant.Conservation},
 		Sometimes: []string{
 			"a result was sent twice", "a result was duplicated on its way", "two results conflicted",

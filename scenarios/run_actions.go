@@ -79,6 +79,7 @@ func (u *userRun) cancel(env core.Env, c *client.Client, job string) {
 		_, err := auditedGate{u, c}.Cancel(ctx, job, "by the script")
 		stop()
 		u.sleep(env, time.Second)
+		// Blocked has the periods in which requests to stop the load may not arrive.
 		if err == nil || !overlaps(u.expected.Blocked, began, u.World.Now()) {
 			return
 		}
@@ -95,6 +96,7 @@ type auditedGate struct {
 func (g auditedGate) Cancel(ctx context.Context, job, reason string) (answer protocol.Cancelling, err error) {
 	u := g.run
 	u.during(&u.history.cancels, u.audit.Gate.CancelWait, func() {
+		// Cancelled makes the call, and records it in the job's history.
 		answer, err = u.audit.Cancelled(job, func() (protocol.Cancelling, error) {
 			return u.audit.Model.Cancel(ctx, g.Client, job, reason)
 		})

@@ -17,6 +17,8 @@ func pair[T feature | userAction | faultName](with T, class faultName) string {
 // pairedFeatures returns the features (properties of a cluster, a job or a user that a run may draw) that can be
 // combined with every class of faults.
 func pairedFeatures() []feature {
+	// These three are behaviors of the target: it is slow at first, a step stops being reached, or the job has a strict
+	// limit on generator delay.
 	all := append(features(), feature(coldStart), feature(deadStep), feature(strictDelay))
 	return slices.DeleteFunc(all, func(f feature) bool { return f == noLedger })
 }

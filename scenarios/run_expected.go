@@ -56,6 +56,7 @@ func (h *history) expected() invariant.Expected {
 		MayLose: slices.ContainsFunc(h.outages, func(o interval) bool { return o.interrupts&workerLoss != 0 }),
 		LateChange: h.interrupts(workerLink|gateLink, h.changes, recovery+h.transfer) ||
 			slices.ContainsFunc(h.cancels, meetsChange),
+		// A standstill is an outage that makes a worker send its load late.
 		Stalls:        h.exceeds(limit{reachedBy: standstill, value: h.file.MaxDelay.Seconds(), margin: 0.2}),
 		Pauses:        slices.ContainsFunc(h.outages, func(o interval) bool { return o.interrupts&standstill != 0 }),
 		Waits:         len(h.outages) > 0 || h.has[otherJob] || h.has[largeData],
@@ -134,8 +135,9 @@ func (h *history) exceeds(l limit) bool {
 	var length time.Duration
 	for _, e := range h.episodes(seconds(l.margin)) {
 		reachedBy := l.reachedBy
-		// The gate waits for a slow worker's entries after one long silence of its datacenter, but not through further
-		// short silences.
+		// The gate waits for a slow worker's entries (oneWorker) after one long silence of its datacenter, but not
+		// through further short silences. A straggling outage holds up all entries of a datacenter, and one worker's
+		// for a little longer.
 		if reachedBy == oneWorker && len(e.outages) > 1 {
 			reachedBy |= straggling
 			if e.count(workerLink) > 1 { // Between two such outages, some workers may get through and others not.

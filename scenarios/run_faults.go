@@ -123,13 +123,17 @@ type pathNode struct {
 	name       func(*injection) string
 }
 
+// pathNodes returns the three nodes of the path. Besides links, a pause may interrupt the leading gate (leadership),
+// the entries of a single worker (oneWorker), and the load that a worker sends (standstill).
 func pathNodes() (gate, manager, worker pathNode) {
 	return pathNode{"gate", gateLink | clientLink | leadership, func(i *injection) string { return i.gate }},
 		pathNode{"manager", gateLink | workerLink, func(i *injection) string { return i.manager }},
 		pathNode{"worker", workerLink | oneWorker | standstill, func(i *injection) string { return i.worker }}
 }
 
-// faultKinds returns the table of all faults.
+// faultKinds returns the table of all faults. In the inject functions, i.begin records that an aimed fault begins, and
+// returns the function to call at its end. Its argument is the worker that the fault may take down, or "". i.aimer is
+// nil unless the fault is aimed.
 func faultKinds() []faultKind {
 	return slices.Concat(linkFaults(), hostFaults(), processFaults(), restartFaults(), aimedOnlyFaults(), []faultKind{{
 		name: ledgerFails, class: ledgerFaults, interrupts: ledgerOutage, needsLedger: true,
@@ -232,12 +236,12 @@ func restartFaults() (all []faultKind) {
 		}
 		crash, stop := k, k
 		crash.name, stop.name = faultName("the "+n.role+" restarts"), faultName("the "+n.role+" shuts down")
-		restart := func(i *injection, leaves bool) {
+		restart := func(i *injection, graceful bool) {
 			lost := ""
 			if n.role == worker.role {
 				lost = i.worker
 			}
-			i.restart(n.name(i), leaves, i.lasts, i.begin(lost))
+			i.restart(n.name(i), graceful, i.lasts, i.begin(lost))
 		}
 		crash.inject = func(i *injection) { restart(i, false) }
 		stop.inject = func(i *injection) {

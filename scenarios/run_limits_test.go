@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
-// notLimits has the numeric settings that are not in limits(), because the outages of the scenarios never come near
-// them. The key is the reason why not.
+// notLimits has the numeric settings that are not in limits(), the list of the timeouts that a long outage can exceed,
+// because the outages of the scenarios never come near them. The key is the reason why not.
 var notLimits = map[string]string{
 	"it says how often something happens": `gate.PushInterval gate.RetryFirst gate.RetryLongest gate.Windows.Size
 		manager.Heartbeat manager.RelayEvery manager.RetryMost worker.Heartbeat worker.RetryMost client.RetryMost`,

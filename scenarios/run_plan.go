@@ -25,7 +25,9 @@ type runPlan struct {
 	target  *harness.Service
 	otherAt time.Duration // when a second job is submitted, after the user's job; may be negative
 
-	near   limit   // A limit is a configured duration, such as a timeout, that an outage can exceed.
+	// Near is the limit that the first fault lasts about as long as, if any. A limit is a configured duration, such as
+	// a timeout, that an outage can exceed.
+	near   limit
 	limits []limit // the limits that are in force
 
 	anchor  anchor // the moment from which the times of faults and actions count
@@ -194,6 +196,7 @@ func (p planner) drawJob() {
 	duration := seconds(check.Draw(p.run, "the load lasts", p.preset.durations...))
 	f := generate.NewJobFile(p.run, datacenters, p.shape.Workers, duration)
 	f.HasSequel, f.HasTwin = p.has[sequel], p.has[twin]
+	// StallsOnly names the only worker whose requests meet the target's stalls; "" means all workers.
 	p.file, p.target = f, &harness.Service{Latency: 10 * ms, StallsOnly: topo.Worker(0, 0)}
 	if p.oneIn("the job file has any keys", p.preset.wideOdds) {
 		f.HasLogin = p.oneIn(string(firstLogin), cmp.Or(p.preset.odds[firstLogin], usualOdds))
@@ -202,6 +205,7 @@ func (p planner) drawJob() {
 		if f.Model == generate.BusyUsers {
 			p.target.Latency = 300 * ms
 		}
+		// IsShared means that the two parallel workflows divide one load between them.
 		if f.HasTwin && !f.HasSequel && !f.IsShared && f.Model == generate.ConstantRate {
 			f.TwinWaits = seconds(drawOr(p, "the twin begins after", p.preset.twinWaits, 0))
 		}
@@ -270,7 +274,7 @@ func (p *runPlan) mayFailLogin() bool {
 // low rate, so that the run is cheap.
 func (p planner) drawLimits() {
 	f := p.file
-	if p.near.fields == "" {
+	if p.near.fields == "" { // near names no setting, so the plan has no such limit
 		p.limits = defaultLimits(f.Window)
 	} else {
 		f.Rate, f.Window = check.Draw(p.run, "the rate", 2, 5), seconds(check.Draw(p.run, "windows", 1, 1, 1, 0.25))

@@ -13,6 +13,8 @@ import (
 // This file draws the faults and the user's actions for a simulated `windtunnel run` (see runPlan). Events with
 // independent random times would seldom coincide. So only the first fault gets an independent time, and further faults
 // and the user's actions are timed relative to it.
+//
+// p.preset narrows the choices: drawOr draws from the preset's values, or from the given defaults if it has none.
 
 // aim is a moment relative to the first outage.
 type aim string
@@ -99,7 +101,10 @@ func (p planner) drawFirstFault(isHarsh bool) {
 }
 
 // approachLimit draws a first fault that ends just in time for the limit p.near, or just too late. A limit is a
-// configured duration, such as a timeout; see run_limits.go.
+// configured duration, such as a timeout; see run_limits.go. Its margin is the part that the recovery needs.
+//
+// aimsAt says which measurements or links the fault must interrupt. oneWorker is the entries of a single worker;
+// straggling is all entries of a datacenter, and one worker's for longer; rejection is all entries, by backpressure.
 func (p planner) approachLimit(isHarsh bool) {
 	length, aimsAt := p.near.value-p.near.margin, p.near.reachedBy
 	if p.near.margin == 0 || isHarsh {

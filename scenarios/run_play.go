@@ -142,13 +142,14 @@ func (u *userRun) reachAnchor(moment anchor, job string) {
 // mid-run are never stricter than the requirements at the end of the run.
 func (u *userRun) derive() {
 	u.expected = u.history.expected()
+	// Mild says that no fault may change the result of a job, and Holes that the time series may lack requests.
 	u.audit.Mild = !u.expected.Holes && !u.plan.mayFailLogin()
 	u.audit.LateChange = u.expected.LateChange
 }
 
 func (u *userRun) recordOutage(o interval) {
 	u.history.outages = append(u.history.outages, o)
-	u.audit.Disturbed = max(u.audit.Disturbed, o.Until)
+	u.audit.Disturbed = max(u.audit.Disturbed, o.Until) // until then, nodes are unreachable on purpose
 	u.derive()
 }
 
@@ -195,7 +196,7 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 		},
 		Describe: func(err error) error { return err },
 	}, func(j *follow.Job) error {
-		u.audit.Witness(c, j.Session, spec)
+		u.audit.Witness(c, j.Session, spec) // lets the invariants observe what the session receives
 		return nil
 	})
 	if err != nil {
@@ -266,5 +267,5 @@ func (u *userRun) playOtherJob(env core.Env, c *client.Client) {
 		u.sleep(env, 3*time.Second)
 	}
 	u.otherJob, u.otherClient = session.Job(), c
-	u.await(env, session, seconds(wide))
+	u.await(env, session, seconds(wide)) // wide is longer than any fault lasts
 }

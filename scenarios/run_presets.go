@@ -53,6 +53,8 @@ const usualOdds = 8
 
 // drawnFrom completes a scenario whose runs are drawn from some presets.
 func (sc *Scenario) drawnFrom(presets func() []preset) *Scenario {
+	// Its runs need a World with a realistic network, and seldom take rare branches (Usual). In half of them, a manager
+	// adopts a job with one message for each workflow (splitsAdoptions).
 	sc.InWorld, sc.Usual, sc.realistic, sc.splitsAdoptions = true, true, true, true
 	sc.Shape, sc.Body = Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 1}, playUser
 	sc.Vary = func(s *Stage) { s.prepareRun(drawPlan(s.Run, check.Draw(s.Run, "the preset", presets()...))) }
@@ -64,7 +66,8 @@ func generatedRuns() *Scenario {
 		ID:         "generated-runs",
 		Line:       "a job file with any features meets up to three classes of faults, and its user acts meanwhile",
 		Invariants: []string{invariant.TrueVerdict, invariant.LoadStops, invariant.SameResult},
-		Sometimes:  append(allPairs(), "a run passed", "a run failed", "a run had no verdict", wasMild, exceededLimit),
+		// allPairs returns the coverage states for each class of faults with each feature, action or other class.
+		Sometimes: append(allPairs(), "a run passed", "a run failed", "a run had no verdict", wasMild, exceededLimit),
 	}).drawnFrom(func() []preset {
 		odds := map[feature]int{}
 		for _, f := range features() {

@@ -70,13 +70,15 @@ func TestOutagesCostWhatTheManualSays(t *testing.T) {
 		"a clock jumps during a stall": {[]fault{faultAt(gateStall, 5, 20), faultAt("a clock jumps", 6, 60)}, nothing},
 	} {
 		h := historyOf(c.faults...)
+		// x says what the invariants tolerate: lost load or measurements (MayLose), and holes in the time series.
 		x := h.expected()
 		require.Equal(t, c.costs == verdict, x.MayLose, name)
 		require.Equal(t, c.costs != nothing, x.Holes, name)
 	}
 }
 
-// A failing ledger does not delay requests to stop the load; a network stall does.
+// A failing ledger does not delay requests to stop the load; a network stall does. Blocked has the periods in which
+// such requests may not arrive.
 func TestOnlyTheNetworkDelaysAStop(t *testing.T) {
 	h := historyOf(faultAt(ledgerFails, 5, 60))
 	require.Empty(t, h.expected().Blocked)
@@ -113,6 +115,7 @@ func mustPlayPlan(t *testing.T, duration float64, change func(*runPlan)) (exitCo
 	t.Helper()
 	var u *userRun
 	isOK := t.Run("plan", func(t *testing.T) {
+		// Run one schedule at most, and pass although the others are not tried.
 		simtest.ExhaustWith(t, simtest.ExhaustOptions{Most: 1, Partial: true}, plannedRun(duration, change, &u).Play)
 	})
 	if !isOK || u == nil { // The test replays the failure of another plan, so this plan has not run.
@@ -142,6 +145,7 @@ func TestAShortStallOfAWorkerIsNotBlamedOnTheTarget(t *testing.T) {
 // In these tests, exit code 4 is exitcode.Incomplete: the run has no verdict.
 func TestALateStartFailsNoHealthyTarget(t *testing.T) {
 	require.Equal(t, 4, mustPlayPlan(t, 60, func(p *runPlan) {
+		// The time of the fault counts from the opening of the first attempt.
 		p.anchor, p.faults = atOpening, []fault{faultAt(gateStall, 0, 70)}
 	}))
 }
@@ -213,6 +217,6 @@ func TestARunHasNoVerdictIfItsStatisticsLackReportedResponses(t *testing.T) {
 	require.Equal(t, 4, mustPlayPlan(t, 4, func(p *runPlan) {
 		p.target.Stalls = []load.Stall{{For: time.Hour}}
 		p.faults = []fault{faultAt(workerStall, 0.1, 17.5)}
-		p.faults[0].isReversed = true
+		p.faults[0].isReversed = true // It stalls the direction toward the client.
 	}))
 }

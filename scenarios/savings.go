@@ -50,7 +50,8 @@ func (sc *Scenario) possibleSavings() savings {
 	case sc.Family == generatedFamily: // the scenario draws its own rates and times
 	case sc.Usual: // the scenario depends on the default constants
 		possible &^= fineWindows
-	case sc.Vary != nil, len(sc.Shape.Engines) > 0: // the scenario's engines may count requests
+	// Vary draws what differs between runs. The scenario's engines may count requests.
+	case sc.Vary != nil, len(sc.Shape.Engines) > 0:
 	case sc.Shape.Manager != nil: // the scenario sets its own manager timeouts
 		possible |= fullRate
 	default:
@@ -72,7 +73,7 @@ func (s *Stage) drawSavings(sc *Scenario) {
 	exceptions := []savings{idleTail, fineWindows, fullRate, fastHeartbeats, fullSize, allCauses, allSavings}
 	copy(kept[1+choice.HashString(0, sc.ID)%uint64(len(kept)-len(exceptions)):], exceptions)
 	s.saved = sc.saves &^ check.Draw(s.Run, "in full", kept[:]...)
-	s.audit.WithoutCauses = s.omits(allCauses)
+	s.audit.WithoutCauses = s.omits(allCauses) // s.audit checks the invariants, and has the gate's settings
 	if s.omits(fineWindows) {
 		s.audit.Gate.Windows.Size, s.audit.Gate.PushInterval = time.Second, time.Second
 	}

@@ -37,7 +37,8 @@ func TestARunWithoutTheIdleTailEndsOnceTheClusterIsIdle(t *testing.T) {
 	nothing := func(*Stage) {}
 	full, short := runOneJob(Scenario{}, nothing), runOneJob(Scenario{saves: idleTail}, nothing)
 	require.Nil(t, short.Failure)
-	assert.Greater(t, short.Virtual, time.Second+invariant.Retention, "the job is removed first")
+	// Virtual is the virtual time that a run took.
+	assert.Greater(t, short.Virtual, time.Second+invariant.Retention, "the run lasts until the job is removed")
 	assert.Less(t, short.Virtual, full.Virtual-25*time.Second)
 
 	for name, disturb := range map[string]func(*Stage){
@@ -64,7 +65,7 @@ func TestEachPartThatRunsMayLeaveOutIsKeptInSomeRuns(t *testing.T) {
 			})
 			runs[outcome.Config[0].Value]++
 		}
-		assert.Len(t, runs, 8, "nothing, six parts, everything: %v", runs)
+		assert.Len(t, runs, 8, "runs leave out nothing, one of six parts, or everything: %v", runs)
 		assert.InDelta(t, 1000*25/32, runs["nothing"], 60)
 	}
 }
@@ -72,5 +73,6 @@ func TestEachPartThatRunsMayLeaveOutIsKeptInSomeRuns(t *testing.T) {
 func TestAScenarioWithOneKindOfFaultEnablesItInEveryRun(t *testing.T) {
 	sc := gateRestartsInMidRun()
 	require.Len(t, sc.Faults, 1)
+	// NoSwarm turns off swarm testing, in which each run enables only some kinds of faults.
 	assert.True(t, sc.faults(newStage(nil, sc.Shape, nil)).NoSwarm)
 }

@@ -24,7 +24,8 @@ type Scenario struct {
 	Shape   Shape
 	Faults  []sim.FaultKind // the kinds that are injected; a scenario without faults also runs over TCP
 	InWorld bool            // the scenario needs a World, for example for an engine that never returns
-	Usual   bool            // the "usual" constants apply: no rare branches, or seldom in a generated scenario
+	// Usual keeps the usual constants: runs take no rare branches, or seldom in a generated scenario.
+	Usual bool
 	// FaultsFrom and FaultsUntil limit when faults are injected; if both are zero, from 1 s to 20 s.
 	FaultsFrom, FaultsUntil time.Duration
 	Aim                     func(f *sim.Faults) // narrows the targets of faults

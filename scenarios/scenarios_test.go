@@ -29,11 +29,13 @@ import (
 //
 // With -race it looks for data races, in one schedule of each scenario unless -sim.seeds asks for more.
 func TestScenarios(t *testing.T) {
-	if detector.Built {
+	if detector.Built { // with -race
 		searchDataRaces(t)
 		return
 	}
-	demands := need.Of(false, true) || isSet("sim.seeds") || isSet("sim.for")
+	// need.Of returns its first value at the test level "quick", and its second value at the longer levels. need.AtFull
+	// returns its second value only at the level "full", the nightly run.
+	requiresCoverage := need.Of(false, true) || isSet("sim.seeds") || isSet("sim.for")
 	quick := quickSeeds(t)
 	var suite []simtest.Scenario
 	for _, s := range scenarios.All() {
@@ -42,13 +44,14 @@ func TestScenarios(t *testing.T) {
 		if moreSeeds[s.ID] > 0 {
 			one.Seeds = max(one.Seeds, need.AtFull(0, 128))
 		}
-		if demands {
+		if requiresCoverage {
 			one.Sometimes, one.Faults = s.Sometimes, s.Faults
 		}
 		suite = append(suite, one)
 	}
-	// Some states are reached in only one run of 70. Each change of the code draws new schedules, so Further is high
-	// enough that a suite does not miss these states by chance.
+	// Some states are reached in only one run of 70. Each change of the code draws new schedules, so Further, the
+	// maximum of extra runs to reach them, is high enough that a suite does not miss these states by chance. TwinEvery
+	// runs every nth seed twice, to check determinism; -1 means never.
 	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches(), Probed: probed()}
 	if !isSet("sim.seeds") {
 		o.TwinEvery = need.Of(-1, 64) // At the level quick, TestRunsAreDeterministic checks determinism.
@@ -101,7 +104,8 @@ func quickSeeds(t *testing.T) map[string]int {
 	return seeds
 }
 
-// seedsFor returns the number of schedules of a scenario, given the scores of its mutants and the cost of a run.
+// seedsFor returns the number of schedules of a scenario, given the scores of its mutants and the cost of a run. A
+// score says after how many schedules the mutant was found: First[0] from the default base seed, Median over all.
 func seedsFor(scores []mutate.Recorded, least, cost int) int {
 	const minGain, maxCost = 0.04, 48
 	survivors := func(schedules int) (expected float64) {
@@ -183,7 +187,7 @@ func TestEveryScenarioHasACompleteDescription(t *testing.T) {
 	for _, s := range scenarios.All() {
 		ids = append(ids, s.ID)
 		assert.NotEmpty(t, s.Family, s.ID)
-		assert.NotEmpty(t, s.Line, s.ID)
+		assert.NotEmpty(t, s.Line, s.ID) // its one-line description
 		assert.NotEmpty(t, s.Sometimes, s.ID)
 		assert.NotEmpty(t, s.Invariants, s.ID)
 		assert.Subset(t, known, s.Invariants, s.ID)
@@ -192,6 +196,6 @@ func TestEveryScenarioHasACompleteDescription(t *testing.T) {
 	assert.Subset(t, ids, slices.Collect(maps.Keys(moreSeeds)))
 	assert.Subset(t, ids, slices.Collect(maps.Keys(runCosts)))
 	unique := slices.Compact(slices.Sorted(slices.Values(ids)))
-	assert.Len(t, unique, len(ids), "two scenarios of one id")
-	assert.Subset(t, testedInvariants, known, "an invariant that no scenario was made for")
+	assert.Len(t, unique, len(ids), "two scenarios have the same ID")
+	assert.Subset(t, testedInvariants, known, "an invariant is not listed by any scenario")
 }

@@ -13,6 +13,10 @@ import (
 const priorityFamily = "priority and fairness"
 
 // scheduling returns the scenarios of jobs that compete for the same cores or the same target.
+//
+// A scenario's Line describes it, and Sometimes lists the coverage states that some run must reach. InWorld says that
+// it runs only in the simulator, and Usual that it takes no rare branches. A start is a set of workflows that wait in
+// the gate's queue and begin together.
 func scheduling() []*Scenario {
 	return []*Scenario{
 		priorities(), targetLock(), lateWorker(), lateWorkerThenDependent(),

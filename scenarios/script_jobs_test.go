@@ -205,6 +205,7 @@ func (s *script) showStatus(d *datadriven.TestData) (string, error) {
 func ofResult(show func(*protocol.JobResult) string) func(*script, *datadriven.TestData) (string, error) {
 	return func(s *script, d *datadriven.TestData) (string, error) {
 		j, err := s.job(d)
+		// The session's Books accumulate the pushes that the client has received.
 		if err != nil || j.session.Books().Final == nil {
 			return "no result yet", err
 		}
@@ -214,8 +215,8 @@ func ofResult(show func(*protocol.JobResult) string) func(*script, *datadriven.T
 
 // showAccounting shows which categories the planned arrivals of a job have ended in, without their numbers.
 func showAccounting(final *protocol.JobResult) string {
-	sum := final.Books.Sum
-	var terms []string // The invariants check the numbers, which depend on when a heartbeat was due.
+	sum := final.Books.Sum // Books compares the planned arrivals with what was counted
+	var terms []string     // The invariants check the numbers, which depend on when a heartbeat was due.
 	for name, n := range map[string]uint64{
 		"applied": sum.Applied.Planned(), "refused": sum.Refused.Planned(), "lost": sum.WorkerLost,
 		"not run": sum.NotRun, "unknown": sum.Unknown, "missing": sum.Missing,

@@ -17,6 +17,10 @@ import (
 const sessionFamily = "what a session tells its user"
 
 // sessions returns the scenarios about the beginning, the end and the bounds of a client's session.
+//
+// In a Scenario, InWorld says that it runs only in the simulator, Usual turns off rare branches, Sometimes lists the
+// coverage states that it must reach, and Vary adjusts the cluster before it boots. A session's Books are the totals of
+// the pushes that it has received. Config.Silence is the time without a push after which a session subscribes again.
 func sessions() []*Scenario {
 	return []*Scenario{
 		attachesAtTheNewest(), clientLeaves(), longSession(), gateForgetsAll(), sessionIsRefused(), waitsLate(),
@@ -158,7 +162,7 @@ func (s *Stage) loseJobWithGate(env core.Env, c *client.Client) {
 		s.Run.Errorf("Wait returns %v with (%v), and the error %v", result.State, result.Books.Sum.Applied, err)
 	}
 	s.sleep(env, 5*time.Second)
-	released := s.audit.Released()
+	released := s.audit.Released() // the number of requests sent to the target so far
 	s.sleep(env, time.Second)
 	if more := s.audit.Released() - released; more > 0 {
 		s.Run.Errorf("%d requests a second are sent for a job that no gate knows", more)

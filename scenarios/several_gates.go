@@ -17,6 +17,10 @@ import (
 const severalGatesFamily = "several gates"
 
 // severalGates returns the scenarios of gates that share a ledger.
+//
+// In a Scenario, InWorld means that it runs only in the simulator, Usual turns off rare branches, Line describes it,
+// and Sometimes lists the coverage states that some run must reach. The invariant Once requires that no entry of
+// statistics is applied twice.
 func severalGates() []*Scenario {
 	return []*Scenario{
 		gatesPause(), gatesCrashInTakeover(), gatesOneSubmission(),
@@ -45,7 +49,7 @@ func gatesCrashInTakeover() *Scenario {
 		Line: "a gate crashes while it takes over from one that has crashed, before it has stored anything: " +
 			"the next one continues the job, and every request counts once",
 		Shape:      threeGates(2),
-		needs:      fineWindows,
+		needs:      fineWindows, // most runs save time with longer windows; these must not
 		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a gate was replaced during its takeover",

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// clientsOfThreeGates is a cluster with three gates, whose clients first connect to different gates.
+// clientsOfThreeGates is a cluster with three gates, whose clients first connect to different gates. RetryMost is a
+// client's longest wait before a retry.
 func clientsOfThreeGates(clients int) Shape {
 	shape := threeGates(1)
 	shape.Clients, shape.Cores = clients, 4
@@ -21,6 +22,9 @@ func clientsOfThreeGates(clients int) Shape {
 }
 
 // gatesOneSubmission has two clients submit the same jobs while the leading gate fails.
+//
+// In a Scenario, InWorld means that it runs only in the simulator, Line describes it, and Sometimes lists the coverage
+// states that some run must reach.
 func gatesOneSubmission() *Scenario {
 	return &Scenario{
 		ID: "gates-one-submission", Family: severalGatesFamily, InWorld: true,

@@ -8,7 +8,8 @@ import (
 )
 
 // These timeouts of a datacenter are so short that, within one run, several workers can be declared dead and have their
-// load taken over by other workers.
+// load taken over by other workers. A silent worker counts as dead after shortDead, and its load is given up shortGrace
+// later.
 const (
 	shortHeartbeat = 250 * time.Millisecond
 	shortDead      = 800 * time.Millisecond

@@ -21,7 +21,8 @@ import (
 const shutdownFamily = "graceful shutdown under load"
 
 // shutdown returns the scenarios of nodes whose shutdown is requested. In their names, a node that "leaves" shuts down
-// gracefully.
+// gracefully. In a Scenario, Aim narrows the targets of faults, Sometimes lists the coverage states that a suite must
+// reach, and InWorld says that the scenario can run only in a simulated World.
 func shutdown() []*Scenario {
 	return []*Scenario{
 		workerLeaves(), idleWorkerLeaves(), workerLeavesWithEntries(), gateLeaves(),
@@ -130,6 +131,7 @@ func workerLeavesWithEntries() *Scenario {
 					if p.Link.From != leaving || !strings.HasPrefix(kinds.Of(p.Body), protocol.MethodReport) {
 						return sim.NextRule()
 					}
+					// Tell the invariants that nodes were unreachable until now, although no fault was injected.
 					s.audit.Disturbed = s.World.Now()
 					return sim.DropPacket()
 				})

@@ -22,6 +22,11 @@ import (
 // drained is the key of a failure in which a node has shut down too early or too late.
 const drained = "drained"
 
+// serversDrain returns the scenario in which a server shuts down gracefully.
+//
+// In a Scenario, InWorld means that it runs only in the simulator, and Usual that it takes no rare branches. Line
+// describes it, Sometimes lists the coverage states that some run must reach, and Vary adjusts a run before any node
+// boots.
 func serversDrain() *Scenario {
 	return &Scenario{
 		ID: "servers-drain", Family: shutdownFamily, InWorld: true, Usual: true,
@@ -31,6 +36,7 @@ func serversDrain() *Scenario {
 		Invariants: []string{invariant.SameResult, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a node that leaves waited", "a node left in order"},
 		Vary: func(s *Stage) {
+			// Mild says that the faults of the run must not change the result of any job.
 			s.audit.Mild, s.audit.Gate.Windows.MaximumAge = true, time.Minute
 			s.keepFor(time.Minute)
 		},
@@ -51,7 +57,7 @@ func (s *Stage) drainServer(env core.Env, c *client.Client) {
 		return sim.NextRule()
 	})
 	session := s.mustSubmit(env, c, s.job("j", 10, 3*time.Second))
-	for len(s.Truth.Streams()) < s.Shape.Workers {
+	for len(s.Truth.Streams()) < s.Shape.Workers { // Truth records what has really reached the target.
 		s.sleep(env, 50*time.Millisecond)
 	}
 	leaver := s.World.Node(check.Draw(s.Run, "who leaves", worker, manager, gate))

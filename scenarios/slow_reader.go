@@ -54,7 +54,7 @@ func (s *Stage) readSlowly(env core.Env, session *client.Session) *slowReader {
 }
 
 func (r *slowReader) take(w protocol.WindowCounts) {
-	if w.Revision > r.windows[w.K].Revision {
+	if w.Revision > r.windows[w.K].Revision { // K is the number of the window
 		r.windows[w.K] = w
 	}
 }

@@ -38,6 +38,8 @@ func registrationStorm() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSlowCPU},
 		FaultsFrom: time.Millisecond, FaultsUntil: time.Second,
+		// Aim selects the nodes that get faults, and Vary draws what differs between runs. Sometimes lists the coverage
+		// states that some run must reach.
 		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Manager(0)) },
 		Vary:       func(s *Stage) { s.Shape.Workers = sized(s, s.Shape.Workers, 80) },
 		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},

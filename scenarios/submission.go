@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// submission returns the scenarios that test how jobs are submitted to the gate, and dispatched to the managers.
+// submission returns the scenarios that test how jobs are submitted to the gate, and dispatched to the managers. In a
+// Scenario, Aim narrows the targets of faults, and Sometimes lists the coverage states that some run must reach.
 func submission() []*Scenario { return []*Scenario{sameKey(), dispatchAgain()} }
 
 // sameKey submits jobs under one idempotency key. It causes a storm of retries: every late or lost response leads to

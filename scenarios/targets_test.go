@@ -62,6 +62,8 @@ func TestEveryMessageAndBlockingCallMeetsItsFaults(t *testing.T) {
 
 	all := All()
 	sc := all[slices.IndexFunc(all, func(sc *Scenario) bool { return sc.ID == "generated-calls" })]
+	// Probed seeds are first checked for real timers and stray goroutines; -1 means none. Further bounds the extra runs
+	// that try to reach the coverage states in Sometimes. Every TwinEvery-th seed runs twice, to check determinism.
 	simtest.CheckWith(t, simtest.Options{
 		Probed:   need.AtFull(-1, 1),
 		Scenario: sc.ID, Seeds: 256, Further: 8192, TwinEvery: 64, Sometimes: slices.Concat(calls, messages),

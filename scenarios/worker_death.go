@@ -14,6 +14,10 @@ import (
 )
 
 // workerDeath returns the scenarios of workers that are lost, and of their replacements.
+//
+// In a Scenario, Line is a one-line description, Aim narrows the targets of faults, and Sometimes lists the coverage
+// states that some run must reach. The invariant Conservation requires that each request that reached the target is
+// accounted for, Once that no entry is applied twice, and Reference that the results agree with a reference model.
 func workerDeath() []*Scenario {
 	return []*Scenario{
 		workerDies(), workerCutOff(), deathInMidRun(), successorsDie(), suspectedAndBack(), lostPolicies(),

@@ -46,7 +46,7 @@ func benchWorld(b *testing.B, n int) {
 		})
 	}
 	b.ReportAllocs()
-	w.After(time.Second/2, "start", b.ResetTimer)
+	w.After(time.Second/2, "start", b.ResetTimer) // calls the function after that much virtual time
 	if failure := w.Run(); failure != nil {
 		b.Fatal(failure)
 	}

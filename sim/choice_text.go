@@ -47,7 +47,7 @@ func (w *World) describeReady(t *task, stall time.Duration, rank uint16) {
 // describeChoice describes a choice of a link, and the packet that it is about, if any.
 func (l *link) describeChoice(s *choice.Stream, answer int, what string, p *packet) {
 	w := l.net.world
-	if !w.Keeping() {
+	if !w.Keeping() { // the run does not keep its trace
 		return
 	}
 	lane := eventtext.Link(l.key.From, l.key.To)
@@ -57,8 +57,8 @@ func (l *link) describeChoice(s *choice.Stream, answer int, what string, p *pack
 	w.describeChoice(s, answer, w.now, lane, what)
 }
 
-// describeEpisodes describes all choices that were made for one kind of fault. All choices of one episode get the same
-// description, so that it can be printed once.
+// describeEpisodes describes all choices that were made for one kind of fault, which d draws. All choices of one
+// episode get the same description, so that it can be printed once.
 func (d draws) describeEpisodes(episodes []*episode, strength int) {
 	w := d.world
 	if !w.Keeping() {

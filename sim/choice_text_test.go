@@ -51,9 +51,9 @@ func TestChoiceDescriptionsNameTheDecisionAndItsSubject(t *testing.T) {
 	require.Contains(t, texts["delay n1>n2/CRITICAL 0"], "n1 → n2 is delayed 1ms")
 	require.Equal(t, "n2/boot lets what else is ready go first", texts["pick n2#0/boot 0"])
 	require.Regexp(t, `^nemesis partition: n1 \| others, \+\d+.*s to \+`, texts[episode])
-	require.Equal(t, texts[episode], texts[on], "what makes one episode is told alike")
+	require.Equal(t, texts[episode], texts[on], "the choices of one episode have the same description")
 	require.Equal(t, "world nemesis/partition/side: 1 of 3", texts["fault nemesis/partition/side 3"],
-		"there is no episode in that slot")
+		"a choice for a time slot without an episode gets a generic description")
 }
 
 func TestChoicesAreDescribedOnlyForKeptTracesAndChangeNoHash(t *testing.T) {
@@ -71,6 +71,6 @@ func TestChoicesAreDescribedOnlyForKeptTracesAndChangeNoHash(t *testing.T) {
 	kept, bare := run(trace.All), run(0)
 	require.NotEmpty(t, kept.Choices())
 	require.Empty(t, bare.Choices())
-	require.Empty(t, run(5).Choices(), "choices belong to a whole trace")
+	require.Empty(t, run(5).Choices(), "choices are described only if all events are kept")
 	require.Equal(t, bare.Hash(), kept.Hash())
 }

@@ -93,7 +93,7 @@ func (e *env) countDrift() {
 }
 
 func (e *env) Wall() time.Time {
-	if detector.Built {
+	if detector.Built { // in a build with -race, hide these accesses from the race detector
 		defer detector.Hide().Restore()
 	}
 	e.checkAlive()

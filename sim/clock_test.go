@@ -39,7 +39,7 @@ func TestMonotonicClockNeverGoesBackAndTimersAreExact(t *testing.T) {
 func TestClockThatRunsFastWakesEarly(t *testing.T) {
 	pair(t, 1, func(core.Env) {}, func(w *World, env core.Env, _ *Node) {
 		self := w.Node("a")
-		self.DriftSteady(100_000) // 10 % fast
+		self.DriftSteady(100_000) // The monotonic clock runs 10 % fast.
 		before, real := env.Now(), w.Now()
 		require.NoError(t, env.Sleep(env.Context(), 11*time.Second))
 		require.Equal(t, 11*time.Second, env.Now().Sub(before))
@@ -89,10 +89,10 @@ func TestWallClockSkewsDriftsAndJumpsBothWays(t *testing.T) {
 		self.JumpWall(-40 * time.Second)
 		require.Equal(t, -10*time.Second, env.Wall().Sub(start), "backwards")
 		self.DriftWall(-100)
-		require.Equal(t, -10*time.Second, env.Wall().Sub(start), "drift is no jump")
+		require.Equal(t, -10*time.Second, env.Wall().Sub(start), "a new drift must not make the clock jump")
 		_ = env.Sleep(env.Context(), 10_000*time.Second)
 		require.Equal(t, 9989*time.Second, env.Wall().Sub(start))
-		require.Equal(t, core.Instant(10_000*time.Second), env.Now(), "steady time is not touched")
+		require.Equal(t, core.Instant(10_000*time.Second), env.Now(), "the monotonic clock is unaffected")
 	})
 }
 
@@ -114,10 +114,11 @@ func TestAClockFaultIsEffectiveOnlyIfTheNodeUsesThatClock(t *testing.T) {
 	effectiveFor := func(use func(core.Env)) (effective []FaultKind) {
 		w := NewWorld(Config{Limit: time.Minute})
 		w.AddNode("a", use)
+		// NoSwarm enables all of the kinds, instead of a random subset.
 		require.NoError(t, w.Inject(Faults{Kinds: kinds, NoSwarm: true, Intensity: 20}))
 		require.Nil(t, w.Run())
 		for _, count := range w.FaultCounts() {
-			if count.Biting > 0 {
+			if count.Biting > 0 { // Biting counts the episodes that have affected something.
 				effective = append(effective, count.Kind)
 			}
 		}

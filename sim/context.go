@@ -43,6 +43,7 @@ func (e *env) Context() context.Context {
 }
 
 func (e *env) rootContext() *simContext {
+	// In a build with -race, hide the simulator's own memory accesses from the detector.
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}
@@ -200,7 +201,7 @@ func (c *simContext) end(err, cause error) {
 	c.err, c.cause = err, cause
 	c.ended.Release()
 	w := c.env.world
-	w.touch(choice.Everything) // any task may read a context without the World noticing
+	w.touch(choice.Everything) // Any task may read a context, so this step conflicts with all others.
 	w.cancel(&c.timer)
 	if c.std != nil {
 		c.endStandard()

@@ -76,7 +76,7 @@ func TestADiskTracksTheTotalSizeOfItsFiles(t *testing.T) {
 				_, _ = file.WriteAt(make([]byte, random.IntN(1000)), random.Int64N(1000))
 			}
 			sum := 0
-			for _, file := range d.names.now {
+			for _, file := range d.names.now { // names.now has the files that processes see
 				sum += file.data.size
 			}
 			require.EqualValues(t, sum, d.names.used, "seed %d", seed)
@@ -111,6 +111,7 @@ func TestLockHandoverTakesFewStepsWithManyWaiters(t *testing.T) {
 		require.Nil(t, w.Run())
 		return int(w.step) / tasks
 	}
+	// maxWoken is the most waiters that an Unlock wakes.
 	require.Less(t, stepsPerTurn(choice.NewSeeded(1), 1000), 2*maxWoken)
-	require.Greater(t, stepsPerTurn(choice.NewReplayer(nil, nil), 100), 50, "a stored run that wakes all waiters")
+	require.Greater(t, stepsPerTurn(choice.NewReplayer(nil, nil), 100), 50, "a replayed run wakes all waiters")
 }

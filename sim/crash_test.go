@@ -16,7 +16,7 @@ import (
 func crashed(t *testing.T, config Config) (w *World, early int, total func() int, shown func() int) {
 	t.Helper()
 	var unwound, visible int
-	config.Stalls = Quiet()
+	config.Stalls = Quiet() // No task is ever delayed.
 	w = NewWorld(config)
 	w.Observe(func(Observation) { visible++ })
 	b := w.AddNode("b", func(env core.Env) {
@@ -73,7 +73,7 @@ func TestDeferredCallsOfACrashedNodeRunWhenTheRunIsOver(t *testing.T) {
 		require.Zero(t, total())
 		require.Nil(t, w.Close())
 		require.Equal(t, 101, total())
-		require.Nil(t, w.Close(), "of no effect")
+		require.Nil(t, w.Close(), "a second Close does nothing")
 		require.Zero(t, shown())
 		require.Equal(t, hash, w.Hash())
 	})
@@ -97,7 +97,7 @@ func TestNodeStopsWhereAnObserverCrashesIt(t *testing.T) {
 
 func TestTasksOfCrashedNodesAreBounded(t *testing.T) {
 	w := NewWorld(Config{})
-	w.abandoned = make([]*task, maxAbandoned)
+	w.abandoned = make([]*task, maxAbandoned) // the tasks of crashed nodes that are not unwound yet
 	w.checkAbandoned()
 	require.Nil(t, w.Failure())
 	w.abandoned = append(w.abandoned, nil)

@@ -28,7 +28,7 @@ func Unwatched(f func()) {
 // raceWatch is the state of a World's search for data races.
 type raceWatch struct {
 	past        detector.Edge // happens after every step so far
-	scripts     scriptOrder   // orders the test's own tasks with each other; see data_races_harness.go
+	scripts     scriptOrder   // orders the scripts, the test's own tasks, with each other; see data_races_harness.go
 	mode        settings.RaceMode
 	world       *World
 	session     *detector.Session // nil before Run
@@ -60,7 +60,7 @@ func (w *World) drawRaceMode() settings.RaceMode {
 	s := w.stream(choice.Config, strings.TrimSpace(settings.RaceModeLabel+" "+w.config.Rare))
 	weights := []uint32{settings.RacesStrict: 1, settings.RacesLenient: 1, settings.RacesAsReleased: 0}
 	mode := settings.RaceMode(w.choose(s, len(weights), weights))
-	if w.Keeping() {
+	if w.Keeping() { // the trace is kept, so it needs a text
 		text := "each sync.Pool keeps its values"
 		if mode == settings.RacesAsReleased {
 			text = "the race detector sees the run as in release ce261851"

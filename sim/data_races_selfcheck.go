@@ -42,7 +42,7 @@ func runCounter(isLocked bool) *Failure {
 	w := NewWorld(Config{DataRaces: true, Chooser: choice.NewSeeded(0)})
 	w.races.isSelfCheck = true
 	count := 0
-	w.Every(1, func() {
+	w.Every(1, func() { // the invariant, checked after every step
 		if count > 2 {
 			w.Fail(KeyConfig, "the self-check has counted too far")
 		}

@@ -178,12 +178,12 @@ func TestDataRacesBetweenNodes(t *testing.T) {
 	}
 	plainly := func(f func()) { f() }
 	require.ErrorContains(t, run(Config{}, plainly), "nodes share no memory")
-	assert.Nil(t, run(Config{}, Unwatched))
+	assert.Nil(t, run(Config{}, Unwatched)) // Unwatched hides the accesses of a function from the detector
 	assert.Nil(t, run(Config{IsTestCode: func(file string) bool { return file == "sim/data_races_test.go" }}, plainly))
 }
 
 // runHarness runs a harness (a test's own tasks) of two workloads, a second apart. This file is test code, and a
-// choice.Stream is the code under test.
+// choice.Stream is the code under test. It also returns what may hide a failure in a run that has passed.
 func runHarness(mode settings.RaceMode, boot, first, second func(core.Env)) (*Failure, Unchecked) {
 	w := NewWorld(Config{
 		DataRaces: true, Chooser: inMode(mode, nil),

@@ -32,7 +32,7 @@ func everything(config Config, extra func(env core.Env)) *World {
 			server.Pause()
 			w.After(time.Second, "resume", server.Resume)
 		case 3:
-			server.DriftSteady(10_000)
+			server.DriftSteady(10_000) // the monotonic clock runs fast by 10,000 ppm
 			server.JumpWall(-time.Hour)
 		}
 	})
@@ -102,12 +102,12 @@ func TestTheSameSeedAlwaysGivesTheSameTrace(t *testing.T) {
 		require.Equal(t, plain.Hash(), recorded.Hash(), "recording changes nothing")
 		replayer := choice.NewReplayer(recorder.Answers(), nil)
 		replayed := everything(Config{Chooser: replayer}, nothing)
-		require.Equal(t, plain.Hash(), replayed.Hash(), "a replay is the run")
+		require.Equal(t, plain.Hash(), replayed.Hash(), "a replay has the trace of the recorded run")
 		require.Empty(t, replayer.NeverAsked())
 		require.Empty(t, replayer.OutOfRange())
 		hashes[plain.Hash()] = seed
 	})
-	require.Len(t, hashes, 50, "other seeds are other runs")
+	require.Len(t, hashes, 50, "each seed gives a different trace")
 }
 
 func TestPlantedNondeterminismIsNamedByItsFirstEvent(t *testing.T) {

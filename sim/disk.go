@@ -99,14 +99,14 @@ func (d *Disk) Configure(config DiskConfig) error {
 // Corrupt inverts every bit of the file's sector that contains the offset, to simulate a disk that returns wrong data.
 // It does nothing if there is no such sector.
 func (d *Disk) Corrupt(name string, offset int64) {
-	file := d.names.now[name]
+	file := d.names.now[name] // the file that processes now see under the name
 	if file == nil || offset < 0 {
 		return
 	}
 	d.trace(fmt.Sprintf("corrupts %s at %d", name, offset))
 	at := int(min(offset, maxDiskCapacity))
 	file.data.invert(at)
-	file.stored.invert(at)
+	file.stored.invert(at) // the durable content, too
 }
 
 func (d *Disk) trace(what string) {
@@ -157,7 +157,7 @@ func (d *Disk) syncing(what string, apply func() error, failed func()) operation
 // perform does an operation: it waits, applies it, and waits again, so that a crash may come before or after its
 // effect.
 func (d *Disk) perform(o operation) error {
-	if detector.Built {
+	if detector.Built { // Under -race, hide the simulator's own memory accesses from the race detector.
 		defer detector.Hide().Restore()
 	}
 	w := d.node.world
@@ -175,6 +175,7 @@ func (d *Disk) perform(o operation) error {
 	takes := d.drawLatency(o.what, o.takes)
 	fails := d.drawFailure(o)
 	d.park(t, o.what, takes/2)
+	// The nemesis may aim a planned fault at this operation: a crash before or after it, or a failure of the operation.
 	crash, isAimedFailure := d.aimAt(o)
 	crash.before(t, o.what)
 	d.trace(o.what)
@@ -235,7 +236,7 @@ func (d *Disk) drawLatency(what string, l Latency) time.Duration {
 	w, s := d.node.world, d.stream(choice.Delay, "latency")
 	level := w.choose(s, latencyLevels, nil)
 	takes := l.at(level)
-	if w.Keeping() {
+	if w.Keeping() { // the trace is kept, so it needs a text
 		w.describeChoice(s, level, w.now, d.lane().Name(), fmt.Sprintf("its disk takes %v to %s", takes, what))
 	}
 	return takes

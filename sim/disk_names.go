@@ -101,6 +101,8 @@ func checkFileName(name string) error {
 
 // Names implements core.Disk.
 func (d *Disk) Names() (names []string, err error) {
+	// reading, writing and syncing each make an operation of that kind, which perform applies with the disk's delays
+	// and faults.
 	err = d.perform(d.reading("list names", func() error {
 		names = slices.Sorted(maps.Keys(d.names.now))
 		return nil

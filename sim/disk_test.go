@@ -31,7 +31,7 @@ func TestASimulatedDiskMeetsTheContractOfDisk(t *testing.T) {
 // contentAfterCrash runs use on a node until it returns, crashes the node, and returns the files by name.
 func contentAfterCrash(t *testing.T, seed uint64, use func(core.Disk) error) map[string]string {
 	t.Helper()
-	w := NewWorld(Config{Chooser: choice.NewSeeded(seed), Stalls: Quiet()})
+	w := NewWorld(Config{Chooser: choice.NewSeeded(seed), Stalls: Quiet()}) // Quiet: no task is delayed
 	used := false
 	n := w.AddNode("a", func(env core.Env) {
 		if used {

@@ -43,7 +43,7 @@ const maxConnections = 128
 
 // listen opens an endpoint of a node.
 func (n *network) listen(env *env, kind, addr string) (core.Endpoint, error) {
-	n.world.touch(touchedNetwork)
+	n.world.touch(touchedNetwork) // records that this step uses a shared resource, the network
 	node := env.node
 	own, err := n.addresses.claim(node.name, kind, addr)
 	if err != nil {
@@ -72,7 +72,7 @@ func (e *endpoint) Addr() core.Address { return e.addr }
 
 // Send implements core.Endpoint. It is an interleaving point; on "tcp" it waits while a connection is made.
 func (e *endpoint) Send(ctx context.Context, to core.Address, m core.Message) error {
-	if detector.Built {
+	if detector.Built { // Under -race, hide the simulator's own memory accesses from the race detector.
 		defer detector.Hide().Restore()
 	}
 	t := e.env.callingTask()

@@ -2,7 +2,8 @@ package sim
 
 import "github.com/windtunnel/windtunnel/core"
 
-// sendOn sends on a connection that this side considers open.
+// sendOn sends on a connection that this side considers open. side.link.current is the link's configuration with the
+// active faults applied.
 func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sendFault) error {
 	if side.pending[m.Class] >= side.link.current.Queue || fault == fullQueue {
 		return notDelivered(to, core.ErrQueueFull)
@@ -89,7 +90,8 @@ func (l *link) drawReset() resetOutcome {
 	return resetOutcome(answer)
 }
 
-// resetAt breaks the connection in the middle of a Send. This side notices it at once.
+// resetAt breaks the connection in the middle of a Send. This side notices it at once. loss says whether the last
+// packets that this side has sent, the tail, are lost.
 func (e *conn) resetAt(loss tailLoss) {
 	e.breakConnection(loss, loseTail)
 	e.other.sendBreakNotice()

@@ -97,6 +97,7 @@ func (e *env) panicOutsideTask(t *task) {
 }
 
 func (e *env) Go(name string, f func()) {
+	// In a build with the race detector, the methods of env hide the simulator's own memory accesses from it.
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}
@@ -113,12 +114,12 @@ func (e *env) Rand() *rand.Rand {
 		defer detector.Hide().Restore()
 	}
 	e.checkAlive()
-	e.world.touch(e.world.resourceBit(&e.resource))
+	e.world.touch(e.world.resourceBit(&e.resource)) // Steps that touch the same resource depend on each other.
 	if e.random == nil {
-		e.world.unchecked.Random = true
+		e.world.unchecked.Random = true // The report lists random numbers among what is not checked.
 		s := choice.NewStream(choice.Seed, e.label)
 		seed := e.world.choose(s, 1<<31, nil)
-		if e.world.Keeping() {
+		if e.world.Keeping() { // Only a trace that is kept needs the text.
 			e.world.describeChoice(s, seed, e.world.now, e.lane().Name(), "draws other random numbers")
 		}
 		var source rand.Source = rand.NewPCG(uint64(seed), s.ID())

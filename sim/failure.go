@@ -76,6 +76,7 @@ func (w *World) fail(f *Failure) {
 	}
 	w.failure = f
 	w.urgent = true
+	// w.lane is the trace's lane for events that belong to no node.
 	w.emit(&w.lane, trace.Fail, w.event, 0, 0)
 	w.trace.AddBytes([]byte(f.Key))
 	w.trace.Describe(f.Key + ": " + f.Message)

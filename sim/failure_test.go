@@ -166,7 +166,7 @@ func TestFailNowInATaskEndsOnlyTheRun(t *testing.T) {
 			_ = env.Sleep(env.Context(), time.Hour)
 		},
 		"scan": func(w *World, env core.Env) {
-			w.Every(1, func() { failNow(w) })
+			w.Every(1, func() { failNow(w) }) // A scan is a check that runs between tasks, here after every step.
 			_ = env.Sleep(env.Context(), time.Hour)
 		},
 		"scan at the end": func(w *World, env core.Env) {

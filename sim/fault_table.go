@@ -8,7 +8,8 @@ type faultRow struct {
 	// chooseTarget chooses what an episode affects, among the allowed nodes; it returns false if there is nothing.
 	chooseTarget func(n *nemesis, e *episode, allowed []string) bool
 
-	// Exactly one of these functions applies the fault, except for FaultCore.
+	// Exactly one of these functions applies the fault, except for FaultCore, which removes nodes for good until only a
+	// core of them remains.
 	onLinks      func(strength int) *effect
 	onConnection func(side *conn)
 	onNode       func(n *nemesis, e *episode, node *Node)

@@ -16,7 +16,7 @@ func (w *World) drawFinerSteps() {
 	s := w.stream(choice.Config, strings.TrimSpace("finer steps "+w.config.Rare))
 	answer := w.choose(s, 2, nil)
 	w.hasFinerSteps = answer == 1
-	if w.Keeping() {
+	if w.Keeping() { // The run keeps its trace, which needs the description.
 		w.describeChoice(s, answer, w.now, w.lane.Name(), "tasks also switch at Go, in mailboxes and in rpc")
 	}
 }
@@ -24,7 +24,7 @@ func (w *World) drawFinerSteps() {
 // finerPoint lets other tasks run, in a run with finer steps. It does nothing if it is called from outside the node's
 // tasks or from an observer, because these callers cannot wait.
 func (e *env) finerPoint() {
-	if detector.Built {
+	if detector.Built { // a build with -race: the detector must ignore the simulator's own accesses
 		defer detector.Hide().Restore()
 	}
 	w := e.world

@@ -59,10 +59,10 @@ func (w *World) choose(s *choice.Stream, alternatives int, weights []uint32) int
 // emit adds an event to the trace and returns its ID. lane is the task or node that has the event. x and y are numbers
 // that only go into the hash of the trace.
 func (w *World) emit(lane *trace.Lane, kind trace.Kind, cause, x, y uint64) uint64 {
-	w.touch(touchedByEvent(kind))
+	w.touch(touchedByEvent(kind)) // records which shared resources this step uses
 	id := w.trace.Add(w.step, w.now, lane, kind, cause, x, y)
 	if w.codeStacks != nil {
-		w.trace.Stand(w.codeStacks.stack())
+		w.trace.Stand(w.codeStacks.stack()) // attaches the call stack to the event
 	}
 	return id
 }
@@ -92,7 +92,7 @@ func (t *task) await(n *notifier, ctx context.Context, d time.Duration, verb wai
 		if endCause(ctx) != nil {
 			d = 0
 		}
-		t.waitUnder(ctx)
+		t.waitUnder(ctx) // the end of ctx now wakes the task
 		t.park(verb, what, t.env.dueAfter(d), w.event)
 		t.doneWaiting()
 	}

@@ -11,8 +11,8 @@ import (
 func TestLatencyQuantilesMatchTheShape(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {
-		latency                 Latency
-		lowest, median, p90, p9 time.Duration // p9 is the 99th percentile
+		latency                  Latency
+		lowest, median, p90, p99 time.Duration
 	}{
 		{ConstantLatency(5 * ms), 5 * ms, 5 * ms, 5 * ms, 5 * ms},
 		{UniformLatency(10*ms, 20*ms), 10 * ms, 15 * ms, 19 * ms, 19900 * time.Microsecond},
@@ -23,7 +23,7 @@ func TestLatencyQuantilesMatchTheShape(t *testing.T) {
 		require.Equal(t, c.lowest, c.latency.at(0), c.latency)
 		require.InEpsilon(t, c.median, quantile(500), 0.02, c.latency)
 		require.InEpsilon(t, c.p90, quantile(900), 0.05, c.latency)
-		require.InEpsilon(t, c.p9, quantile(990), 0.3, c.latency)
+		require.InEpsilon(t, c.p99, quantile(990), 0.3, c.latency)
 	}
 }
 

@@ -71,7 +71,7 @@ func (l *link) propagate(p *packet) {
 	if latency < 0 {
 		latency = l.drawLatency(p.class, p) + p.heldBack
 	}
-	if p.to != nil {
+	if p.to != nil { // p.to is the receiving end of a connection; nil for a datagram
 		now, last := l.net.now(), &p.to.other.lastDue[p.class]
 		*last = max(*last, now+latency)
 		latency = *last - now
@@ -130,7 +130,7 @@ func (l *link) drawLatency(class core.Class, p *packet) time.Duration {
 	}
 	level := l.net.choose(*stream, latencyLevels, nil)
 	latency := l.current.Latency.at(level)
-	if l.net.world.Keeping() {
+	if l.net.world.Keeping() { // the World keeps a trace
 		l.describeChoice(*stream, level, fmt.Sprintf("is delayed %v", latency-l.current.Latency.Least), p)
 	}
 	return latency

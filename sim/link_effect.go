@@ -69,6 +69,7 @@ func (l *link) refresh() {
 		l.changes++
 	}
 	l.flush()
+	// On a Realistic network, the pings of package transport close silent connections instead.
 	if l.blocks > 0 && !l.net.config.Realistic {
 		l.breakAfterKeepAlive()
 	}
@@ -83,6 +84,7 @@ func (l *link) breakAfterKeepAlive() {
 		}
 		for _, e := range l.net.connections(l.key) {
 			if !e.broken {
+				// This side loses all its packets in flight, and the other side only its last ones.
 				e.breakConnection(loseAll, loseTail)
 			}
 			e.notice()

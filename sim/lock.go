@@ -21,14 +21,14 @@ type locker struct {
 }
 
 func (l *locker) Lock() {
-	if detector.Built {
+	if detector.Built { // Under -race, hide the simulator's own memory accesses from the race detector.
 		defer detector.Hide().Restore()
 	}
 	t, w := l.env.callingTask(), l.env.world
 	t.yield()
 	w.injector.mayDelay()
 	for l.locked {
-		w.touch(w.resourceBit(&l.resource))
+		w.touch(w.resourceBit(&l.resource)) // records that this step uses the lock
 		l.waiters = append(l.waiters, t)
 		t.lock = l
 		if cycle := lockCycle(t); cycle != "" {

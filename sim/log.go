@@ -19,10 +19,11 @@ type logHandler struct {
 
 func (h *logHandler) Enabled(context.Context, slog.Level) bool {
 	h.env.world.checkCaller()
-	return h.env.world.trace.Keeping() && !h.env.dead
+	return h.env.world.trace.Keeping() && !h.env.dead // Keeping: the trace's events are stored, not only hashed
 }
 
 func (h *logHandler) Handle(ctx context.Context, record slog.Record) error {
+	// In a build with -race, hide the simulator's own accesses from the race detector.
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}

@@ -25,7 +25,7 @@ func (w *World) Run() *Failure {
 	w.ran = true
 	w.rejectOutsideRun()
 	if !w.runLoop() {
-		w.tellProbe()
+		w.tellProbe() // a probe is a run that looks for uses of Go's own timers
 		if w.config.Blocked != nil {
 			w.config.Blocked(w.blocked)
 		}
@@ -69,7 +69,7 @@ func (w *World) Close() *Failure {
 	if len(w.abandoned) > 0 && !w.runWatched(w.unwindGuarded) {
 		return w.blocked
 	}
-	w.spare.takeBack(w)
+	w.spare.takeBack(w) // w.spare keeps memory and idle coroutines for the next World
 	w.closeSpare()
 	return nil
 }
@@ -107,7 +107,7 @@ func (w *World) cleanUpBlocked() {
 // of runWatched.
 func (w *World) unwindGuarded(done chan<- bool) {
 	w.unwindAbandoned()
-	if w.heartbeat.isGivenUp() {
+	if w.heartbeat.isGivenUp() { // the watchdog has aborted the World
 		w.closeSpare()
 	}
 	done <- true
@@ -194,13 +194,13 @@ func (w *World) loop() {
 		ticket.pending = false
 		ticket.gen++
 		if ticket.task != nil {
-			w.prefetch()
+			w.prefetch() // loads what the next step needs into the CPU cache
 			w.resume(ticket.task)
 			continue
 		}
 		w.step++
 		w.event = ticket.cause
-		w.readyQueue.raiseRanks(0, it.arrival())
+		w.readyQueue.raiseRanks(0, it.arrival()) // the tasks that are still ready now sort after this callback
 		if w.codeStacks != nil {
 			w.codeStacks.setCurrent(ticket)
 		}
@@ -314,7 +314,7 @@ func (w *World) waitingTasks() string {
 		n++
 		if n <= limit {
 			fmt.Fprintf(&b, "; %s %s", t.lane.Name(), t.waitsFor())
-			if t.workload && w.Keeping() {
+			if t.workload && w.Keeping() { // the run keeps its trace
 				b.WriteString(inBrackets(t.place()))
 			}
 		}

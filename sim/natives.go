@@ -122,7 +122,7 @@ func (w *World) tellProbe() {
 // advance lets the bubble's goroutines run, and fires the bubble's timers that are due within d.
 func (c *probeClock) advance(d time.Duration) {
 	if c.Settle != nil {
-		c.Settle()
+		c.Settle() // waits until the bubble's other goroutines are blocked
 		c.sentinel.Reset(d + 1)
 		time.Sleep(d)
 		c.Settle()

@@ -20,7 +20,7 @@ type nemesis struct {
 	enabled  []enabledKind
 	episodes []*episode
 	begun    []*episode
-	cutOff   []string // the nodes that FaultCore has cut off for good
+	cutOff   []string // the nodes that FaultCore, which leaves only a core of nodes, has cut off for good
 }
 
 // enabledKind is a kind of fault that is enabled in this run.
@@ -64,7 +64,7 @@ func (w *World) Inject(faults Faults) error {
 // drawKind draws whether a kind of fault is enabled, and its episodes. The time for faults is divided into
 // Faults.Intensity slots, in each of which at most one episode begins.
 func (n *nemesis) drawKind(d draws) {
-	on, strength := d.drawEnabled(n.faults.NoSwarm)
+	on, strength := d.drawEnabled(n.faults.NoSwarm) // Swarm testing enables only some kinds in each run.
 	if !on {
 		return
 	}
@@ -92,7 +92,7 @@ func (n *nemesis) drawKind(d draws) {
 	}
 	n.episodes = append(n.episodes, drawn...)
 	d.describeEpisodes(drawn, strength)
-	n.addAimer(d, drawn, strength, slot)
+	n.addAimer(d, drawn, strength, slot) // an aimer may begin an episode early, at a node's send or disk call
 }
 
 func (n *nemesis) begin(e *episode) {
@@ -149,7 +149,7 @@ func (w *World) FaultCounts() []FaultCount {
 			c := &counts[e.kind]
 			c.Injected++
 			if touched := e.affected(); touched > 0 {
-				c.Biting++
+				c.Biting++ // the episodes that have affected something
 				c.Touched += touched
 			}
 		}

@@ -20,7 +20,7 @@ import (
 // aimer brings the episodes of one kind of fault forward to calls.
 type aimer struct {
 	nemesis  *nemesis
-	draws    draws
+	draws    draws         // makes the random choices for this kind of fault
 	strength int           // how severe the faults of this kind are in this run
 	episodes []*episode    // in the order of their beginnings
 	next     int           // the episodes before this index have ended
@@ -90,7 +90,7 @@ type aimedCrash struct {
 
 // addAimer aims the drawn episodes of a kind at calls, if the kind allows that.
 func (n *nemesis) addAimer(d draws, episodes []*episode, strength int, slot time.Duration) {
-	if len(episodes) == 0 || !d.kind.row().aimed {
+	if len(episodes) == 0 || !d.kind.row().aimed { // row is the kind's entry in the table of faults
 		return
 	}
 	a := &aimer{
@@ -173,7 +173,7 @@ func (a *aimer) ask(node *Node, target aimTarget, name callName, ways int, descr
 	if answer == 0 {
 		return nil, 0
 	}
-	if w.Keeping() {
+	if w.Keeping() { // the run keeps its trace
 		w.describeChoice(site.stream, answer, w.now, node.name, describe(answer))
 	}
 	a.reserve(e, node)
@@ -182,7 +182,7 @@ func (a *aimer) ask(node *Node, target aimTarget, name callName, ways int, descr
 
 // reserve directs an episode at a node. The episode still begins at its drawn time, unless beginNow is called earlier.
 func (a *aimer) reserve(e *episode, node *Node) {
-	node.world.touch(choice.Everything)
+	node.world.touch(choice.Everything) // this step may affect any shared resource
 	e.aimed = true
 	if e.kind != FaultPowerCut {
 		e.from, e.target = node.name, node.name

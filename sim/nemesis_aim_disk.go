@@ -8,7 +8,7 @@ import (
 )
 
 // aimAt draws whether a planned fault is brought forward to this disk operation: the node crashes, or else the
-// operation fails.
+// operation fails. The World has an aimer for each kind of fault that can be brought forward in this way.
 func (d *Disk) aimAt(o operation) (crash aimedCrash, fails bool) {
 	w := d.node.world
 	if len(w.aimers) == 0 || o.class == diskRead {

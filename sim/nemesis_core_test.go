@@ -15,7 +15,8 @@ import (
 var coreMembers = []string{"n1", "n2", "n3", "n4"}
 
 // coreFaults returns a World and its faults. They end with the loss of at most two of the four nodes, and cause no
-// other permanent loss.
+// other permanent loss. In a World from chatterFor or chatter, all nodes keep sending to each other and writing to
+// their disks. NoSwarm enables all of the kinds in every run.
 func coreFaults(seed uint64) (*World, Faults) {
 	faults := Faults{
 		Kinds: []FaultKind{FaultPartition, FaultCrash, FaultPause, FaultCore}, NoSwarm: true,
@@ -74,7 +75,7 @@ func TestCoreIsUpAndConnectedAndTheOthersAreLost(t *testing.T) {
 }
 
 func TestANodeThatCrashedForGoodCountsAsLostForFaultCore(t *testing.T) {
-	w := NewWorld(Config{Stalls: Quiet()})
+	w := NewWorld(Config{Stalls: Quiet()}) // no task is delayed
 	for _, name := range coreMembers {
 		w.AddNode(name, asleep)
 	}
@@ -90,11 +91,11 @@ func TestANodeThatCrashedForGoodCountsAsLostForFaultCore(t *testing.T) {
 	n.apply(&episode{kind: FaultCrashForGood, from: "n3"})
 	require.Equal(t, []string{"n1", "n4"}, w.Core())
 	n.begin(e)
-	require.Equal(t, []string{"n1", "n4"}, w.Core(), "as many are lost as may be")
+	require.Equal(t, []string{"n1", "n4"}, w.Core(), "the maximum is already lost, so FaultCore removes no node")
 	require.Zero(t, e.affected())
 
 	n.apply(&episode{kind: FaultCrashForGood, from: "n1"})
-	require.Equal(t, []string{"n4"}, w.Core(), "and more is the quorum's loss")
+	require.Equal(t, []string{"n4"}, w.Core(), "a further permanent crash shrinks the core below its minimum")
 }
 
 func TestDefaultChoicesLoseNoNode(t *testing.T) {

@@ -82,8 +82,8 @@ func driftWall(_ *nemesis, e *episode, node *Node) {
 var steadyDrifts = [strengths]int64{500, 5000, 20_000, 45_000}
 
 func driftSteady(_ *nemesis, e *episode, node *Node) {
-	before := node.steady
-	stopCounting := e.count(&node.drifted)
+	before := node.steady                  // the present drift of the monotonic clock
+	stopCounting := e.count(&node.drifted) // the timers that drift has affected
 	node.DriftSteady(e.sign() * steadyDrifts[e.strength])
 	e.undo = func() {
 		stopCounting()

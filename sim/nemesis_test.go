@@ -114,6 +114,7 @@ func TestFaultsOfAClockThatNobodyReadsHaveNoEffect(t *testing.T) {
 func TestEveryFaultKindOccursAndTakesEffect(t *testing.T) {
 	effective := make([]int, FaultKindCount)
 	faults := everyFault()
+	// FaultCore loses some of its nodes for good, but leaves at least Faults.Core of them.
 	faults.Nodes[FaultCore], faults.Core = []string{"n1", "n2", "n3"}, 2
 	for seed := range uint64(8) {
 		w := chatter(choice.NewSeeded(seed), faults)
@@ -281,7 +282,7 @@ func TestStoppedNodeBootsAfterBothItsShutdownAndTheEpisodeEnd(t *testing.T) {
 		name         string
 		takes, boots time.Duration // how long the shutdown takes, and when the node must boot again
 	}{
-		{"it ends first", 2 * time.Second, 6 * time.Second},
+		{"the shutdown ends first", 2 * time.Second, 6 * time.Second},
 		{"the episode ends first", 20 * time.Second, 21 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -290,11 +291,11 @@ func TestStoppedNodeBootsAfterBothItsShutdownAndTheEpisodeEnd(t *testing.T) {
 				until := func(at time.Duration) { _ = clock.Sleep(clock.Context(), at-w.Now()) }
 				ends := time.Second + c.takes
 				until(ends - ms)
-				require.True(t, node.Up(), "it is given its time")
+				require.True(t, node.Up(), "the node stays up while it shuts down")
 				require.GreaterOrEqual(t, w.FaultsEnd(), w.Now())
 				if ends < c.boots {
 					until(ends + ms)
-					require.False(t, node.Up(), "its process is over with its boot task")
+					require.False(t, node.Up(), "the node is down once its boot task has returned")
 				}
 				until(c.boots - ms)
 				require.Zero(t, node.Incarnation())
@@ -320,7 +321,7 @@ func TestStopDoesNotRestartANodeThatCrashesWhileStopping(t *testing.T) {
 
 // Protocols may rely on the monotonic clocks of two nodes drifting apart by less than 10 %.
 func TestSteadyClocksDriftApartByLessThanTheMargin(t *testing.T) {
-	hardest := steadyDrifts[strengths-1]
+	hardest := steadyDrifts[strengths-1] // the drift of the strongest fault, in parts per million
 	require.Less(t, float64(million+hardest)/float64(million-hardest), 1.1)
 }
 

@@ -177,7 +177,7 @@ func TestCrashBreaksConnectionsAtThePeers(t *testing.T) {
 			nap(t, env, time.Second)
 			b := w.Node("b")
 			if silent {
-				b.Vanish()
+				b.Vanish() // crashes the machine, so that its peers get no notice
 			}
 			b.Crash()
 			require.NoError(t, e.Send(env.Context(), "b:7000", normal("vanishes")))

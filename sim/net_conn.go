@@ -302,7 +302,7 @@ func (e *conn) halfOpen() {
 	}
 	e.breakConnection(loseAll, loseTail)
 	e.other.notice()
-	e.blackHole()
+	e.blackHole() // nothing gets through in either direction
 	e.noticeBySilence()
 }
 

@@ -9,15 +9,15 @@ func (n *network) deliver(p *packet) {
 	}
 	// A packet with p.to belongs to a TCP connection, and p.to is the receiving side. Any other packet is a datagram.
 	if p.to != nil {
-		if p.to.accepting != nil {
+		if p.to.accepting != nil { // the receiver has not finished accepting the connection
 			p.to.early.push(p)
 			return
 		}
 		if !p.to.receives() {
-			n.drop(p, DropTail)
+			n.drop(p, DropTail) // the lost tail of a broken connection
 			return
 		}
-		p.to.other.unlink(p)
+		p.to.other.unlink(p) // other is the sending side, which lists its packets in transit
 	} else {
 		if target.inbox[p.class].length >= p.link.current.Queue {
 			n.drop(p, DropInboxFull)

@@ -54,7 +54,7 @@ func (e *endpoint) dial(to core.Address, suggested *host) *dial {
 	d := &dial{from: e, to: to, timeout: new(ticket)}
 	e.dials[to] = d
 	switch name := hostOf(to); {
-	case !e.net.config.Realistic:
+	case !e.net.config.Realistic: // without the model of DNS and TCP retransmissions
 		d.number = e.peers.NextDial()
 		d.forward, d.backward = e.net.link(Link{e.node.name, name}), e.net.link(Link{name, e.node.name})
 		d.timeout = e.net.after(e.net.config.DialTimeout, d.expire)
@@ -84,7 +84,7 @@ func (d *dial) answerDue() {
 	net := d.from.net
 	listener := net.addresses.find("tcp", d.to)
 	switch {
-	case d.forward.passes() && d.backward.passes() && listener == nil:
+	case d.forward.passes() && d.backward.passes() && listener == nil: // both links deliver packets
 		d.end(unreachable(d.to, "connection refused"))
 	case d.forward.passes() && d.backward.passes() && !listener.node.paused:
 		d.from.routes[d.to] = net.connect(d.from, listener, d.number).peer

@@ -13,7 +13,7 @@ import (
 // transit is a network event that travels over links but carries no message: a dial and its response, or the notice
 // that a connection has broken.
 type transit struct {
-	ticket ticket
+	ticket ticket // its entry in the World's schedule
 	path   []*link
 	arrive func()
 }
@@ -24,6 +24,7 @@ func (t *transit) fire() { t.arrive() }
 func (n *network) travel(d time.Duration, arrive func(), path ...*link) {
 	t := &transit{path: path, arrive: arrive}
 	t.ticket.callback = t
+	// netRank puts it before the tasks of the same instant, and the current event becomes its cause.
 	n.world.scheduleAt(&t.ticket, addTime(n.now(), d), netRank, n.world.event)
 }
 

@@ -12,7 +12,7 @@ import (
 
 // slowUntil makes all links very slow, from now until the given virtual time has passed.
 func slowUntil(w *World, end time.Duration) {
-	slow := slowLink(strengths - 1)
+	slow := slowLink(strengths - 1) // the highest strength of this fault
 	slow.covers = func(Link) bool { return true }
 	w.net.begin(slow)
 	w.After(end, "the links recover", func() { w.net.end(slow) })
@@ -20,6 +20,9 @@ func slowUntil(w *World, end time.Duration) {
 
 // Messages that are in transit when a slow link recovers arrive within the link's normal latency, and the packets of
 // each class stay in order.
+//
+// overLink runs the World, and returns what node b has received. Its sender sends the message "first", and then calls
+// the given function.
 func TestMessagesInTransitArriveSoonAfterTheLinkRecovers(t *testing.T) {
 	const recovers, slowest = 2 * time.Second, 1500 * time.Microsecond
 	late := 0 // messages that were in transit for longer than the normal latency
@@ -94,9 +97,8 @@ func TestADialOverASlowLinkEndsInTime(t *testing.T) {
 		latest  time.Duration // when the dial has ended
 		fails   bool
 	}{
-		// "One" in these names is a link.
-		"one that recovers":  {latency: time.Millisecond, slow: true, latest: time.Second + 2*time.Millisecond},
-		"one without faults": {latency: 2 * time.Second, latest: 3 * time.Second, fails: true},
+		"link that recovers":  {latency: time.Millisecond, slow: true, latest: time.Second + 2*time.Millisecond},
+		"link without faults": {latency: 2 * time.Second, latest: 3 * time.Second, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			seeds(t, 20, func(seed uint64) {

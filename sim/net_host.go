@@ -37,7 +37,7 @@ func (h *host) suspend(now, d time.Duration) {
 // uptime returns the time of the host's kernel, which stands still while the host is suspended.
 func (h *host) uptime(now time.Duration) time.Duration { return max(now, h.wakesAt) - h.suspended }
 
-// afterUptime calls f when d has passed on a host.
+// afterUptime calls f when d has passed on a host. It returns the timer's entry in the World's schedule.
 func (n *network) afterUptime(h *host, d time.Duration, f func()) *ticket {
 	var timer *ticket
 	due := h.uptime(n.now()) + max(d, 0)

@@ -59,7 +59,7 @@ func (e *conn) crash(machineCrash bool) {
 		return
 	}
 	e.loseQueued()
-	e.breakConnection(loseTail, loseAll)
+	e.breakConnection(loseTail, loseAll) // This side may lose its last packets, and the other side loses all.
 	if machineCrash {
 		e.other.noticeBySilence()
 	} else {

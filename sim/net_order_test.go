@@ -95,7 +95,7 @@ func (r *orderRun) disturb(t *rapid.T) {
 			begin = func() { w.PartitionOneWay([]string{"b"}, []string{"a"}) }
 			end = w.Heal
 		}
-		w.after(at, 0, begin)
+		w.after(at, 0, begin) // 0 is the rank among the events of one instant
 		w.after(at+lasts, 0, end)
 	}
 }

@@ -26,7 +26,7 @@ func newStream(t *testing.T, seed uint64, to core.Address) *stream {
 	config := fixedLatency()
 	config.Realistic = true
 	s := &stream{World: fixedNet(seed, config)}
-	s.AddNode("b", sink(s.World, "tcp", &s.b))
+	s.AddNode("b", sink(s.World, "tcp", &s.b)) // sink boots a node that keeps all that it receives
 	s.AddNode("c", sink(s.World, "tcp", &s.c))
 	s.Workload(s.AddNode("a", asleep), "send", func(env core.Env) {
 		s.sender = listen(t, env, "tcp", ":7000").(*endpoint)

@@ -46,7 +46,7 @@ func (d *dial) shakeHands(listener *endpoint) {
 			return
 		}
 		side.handshake = nil
-		if responder == nil || side.noticed {
+		if responder == nil || side.noticed { // noticed: the dialer has learned that the connection is broken
 			side.close()
 			d.fail(cmp.Or(reason, errReset.Error()))
 			return
@@ -136,6 +136,8 @@ func (s *stage) exchange(to *host, returns bool, timeout func(retransmissions in
 			net.travel(l.drawLatency(core.Critical, nil), func() {
 				switch {
 				case s.hasEnded():
+				// The segment arrives if the host is up, no fault holds up the link's traffic, and the link does not
+				// lose it.
 				case to.state == hostUp && l.holds == 0 && l.carries():
 					arrived()
 				default:
@@ -159,6 +161,7 @@ func (e *endpoint) connectAny(hosts []*host, port int, deadline time.Duration, t
 	for _, h := range hosts {
 		resolved = append(resolved, h.String())
 	}
+	// e.order decides in which order the addresses are tried, and learns from the results.
 	order, tried, refused := e.order.Order(resolved, e.net.now()), 0, 0
 	s := e.beginStage(deadline, func(listener *endpoint, reason string) {
 		for _, address := range order[:tried] {

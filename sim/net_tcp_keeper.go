@@ -40,6 +40,7 @@ func (t *ticker) fire() {
 		return
 	}
 	for _, side := range slices.Clone(e.inOrder) {
+		// noticed says that the side already knows that the connection is broken.
 		if side.other.endpoint != e && !side.noticed && side.handshake == nil {
 			side.checkSilence()
 		}
@@ -53,7 +54,7 @@ func (n *network) onlyPings() bool {
 		case *ticker, *frameInTransit:
 			return false
 		}
-		return it.gen == it.ticket.gen
+		return it.gen == it.ticket.gen // Otherwise the item is stale.
 	})
 }
 
@@ -116,6 +117,7 @@ func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
 		}
 	}
 	k.probing = true
+	// A stage is one part of a dial or probe. It ends with the endpoint that has responded, or with nil.
 	s := from.beginStage(connected+from.net.config.DialTimeout, func(responder *endpoint, _ string) {
 		k.probing = false
 		if responder == nil {
@@ -134,7 +136,7 @@ func (e *endpoint) Redial(to core.Address) {
 		return
 	}
 	e.net.world.touch(touchedNetwork)
-	e.order.RetryFailed()
+	e.order.RetryFailed() // order decides which address of a name is dialled first.
 	if side := e.connectionTo(to); side != nil {
 		side.giveUp("closes a connection to dial again")
 	}

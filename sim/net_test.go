@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// fixedNet returns a World that draws only what the test configures.
+// fixedNet returns a World that draws only what the test configures. With the stalls Quiet, no task is ever delayed.
 func fixedNet(seed uint64, config NetworkConfig) *World {
 	return NewWorld(Config{
 		Chooser: choice.NewSeeded(seed), Stalls: Quiet(), Keep: trace.All, Network: config,
@@ -203,7 +203,7 @@ func TestCrashedNodeFreesItsAddresses(t *testing.T) {
 		listen(t, env, "tcp", "a:7000")
 		boots++
 	})
-	w.after(time.Second, 0, n.Restart)
+	w.after(time.Second, 0, n.Restart) // 0 is the timer's rank among simultaneous events.
 	mustRun(t, w)
 	require.Equal(t, 2, boots)
 }

@@ -109,7 +109,7 @@ func (n *Node) kill() {
 	}
 	w := n.world
 	for _, t := range e.tasks {
-		w.cancel(&t.ticket)
+		w.cancel(&t.ticket) // removes the task from the World's schedule
 	}
 	e.dead = true
 	for _, c := range e.timed {
@@ -130,7 +130,7 @@ func (n *Node) Restart() {
 	w := n.world
 	e := &env{
 		world: w, node: n, incarnation: n.incarnation, label: fmt.Sprintf("%s#%d", n.name, n.incarnation),
-		steady: steadyClock{at: w.now, drift: n.steady},
+		steady: steadyClock{at: w.now, drift: n.steady}, // the node's monotonic clock
 	}
 	n.env = e
 	n.traceChange(eventtext.Boot)
@@ -179,7 +179,7 @@ func (n *Node) Resume() {
 
 // holdTask sets a ready task aside until the node resumes.
 func (n *Node) holdTask(t *task) {
-	if !t.woken && n.pausedSince > t.due {
+	if !t.woken && n.pausedSince > t.due { // woken: made ready by what it waited for, not by its own timer
 		n.delayed += n.pausedSince - t.due // the task was already late before the pause
 	}
 	t.held, t.woken = true, false

@@ -16,6 +16,7 @@ import (
 // was not synced stays readable, although a later crash may lose it. If a fault takes the node down during the
 // downtime, that fault decides when the node boots.
 func Exit(of core.Env, downtime time.Duration) {
+	// With -race, hide the simulator's own work from the race detector.
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}

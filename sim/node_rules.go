@@ -105,7 +105,7 @@ func (r *nodeRules) Owe(o core.Obligation) {
 		r.ended, r.env.rules = false, append(r.env.rules, r)
 	}
 	owed := obligation{Obligation: o, at: r.env.world.now}
-	if r.env.world.Keeping() {
+	if r.env.world.Keeping() { // the run keeps its trace
 		owed.stack = callers()
 	}
 	r.owed = append(r.owed, owed)
@@ -113,7 +113,7 @@ func (r *nodeRules) Owe(o core.Obligation) {
 
 func (r *nodeRules) Runs(name string) bool {
 	runs := slices.ContainsFunc(r.env.tasks, func(t *task) bool { return t.name == name })
-	if unmet := r.env.unmet; !runs && unmet != nil {
+	if unmet := r.env.unmet; !runs && unmet != nil { // set while a broken obligation is being described
 		fmt.Fprintf(unmet, "\nexpected a task %s, but the node has none", name)
 	}
 	return runs

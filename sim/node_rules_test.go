@@ -103,6 +103,7 @@ func TestASpuriousWakeUpRevealsALostWakeUp(t *testing.T) {
 
 func TestRoundingASleepUpIsNotReportedAsALostWakeUp(t *testing.T) {
 	for seed := range uint64(20) {
+		// With the weights of sim.Quiet, no task is ever late.
 		w := sim.NewWorld(sim.Config{Chooser: choice.NewSeeded(seed), SpuriousWakeUps: true, Stalls: sim.Quiet()})
 		w.Workload(w.AddNode("n", nil), "neighbour", func(env core.Env) {
 			wake, due := env.NewSignal(), env.Now()

@@ -36,7 +36,7 @@ func TestNodeThatIsDownHasNoTasks(t *testing.T) {
 }
 
 func TestDelayedCountsPausesAndStalls(t *testing.T) {
-	w := NewWorld(Config{Stalls: Quiet()})
+	w := NewWorld(Config{Stalls: Quiet()}) // no task is stalled
 	n := w.AddNode("n", asleep)
 	w.Workload(w.AddNode("clock", asleep), "main", func(env core.Env) {
 		wait := func(d time.Duration) { _ = env.Sleep(env.Context(), d) }
@@ -99,7 +99,7 @@ func TestCausesAreKnownDuringTheRun(t *testing.T) {
 		_ = signal.Wait(env.Context(), core.Forever)
 		env.Note(fact("rung"))
 		cause, lane := w.Cause(notified)
-		require.Equal(t, ring, cause, "the step that rang caused the step that was rung")
+		require.Equal(t, ring, cause, "the notifying step is the cause of the step that it woke")
 		require.Equal(t, "n/main", lane)
 		for _, e := range w.Trace() {
 			if e.Kind == trace.Step && e.ID >= ring {
@@ -121,6 +121,7 @@ func TestFaultsEndIsAfterTheLastEpisode(t *testing.T) {
 	})
 	w.AddNode("b", asleep)
 	require.Zero(t, w.FaultsEnd())
+	// NoSwarm enables every kind of fault, instead of a random subset.
 	require.NoError(t, w.Inject(Faults{NoSwarm: true, StartAfter: time.Second, Until: 21 * time.Second}))
 	require.Greater(t, w.FaultsEnd(), time.Second)
 	require.LessOrEqual(t, w.FaultsEnd(), 21*time.Second)

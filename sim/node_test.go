@@ -61,7 +61,7 @@ func TestRestartBootsWithANewClockAndANewSeed(t *testing.T) {
 		b.Restart() // crashes it first, because it is up
 		_ = env.Sleep(env.Context(), time.Second)
 	})
-	require.Equal(t, []core.Instant{0, 0, 0}, booted, "steady time begins at boot")
+	require.Equal(t, []core.Instant{0, 0, 0}, booted, "the monotonic clock begins at boot")
 	require.Len(t, draws, 3)
 	require.NotEqual(t, draws[0], draws[1], "each incarnation has a seed of its own")
 }

@@ -22,16 +22,18 @@ type Observation struct {
 // Event if the node may modify it.
 func (w *World) Observe(f func(Observation)) { w.observers = append(w.observers, f) }
 
+// note adds a fact to the trace, and passes it to the observers. A lane is the task or node to which the trace
+// attributes an event, and w.event is the ID of the event that has caused this step.
 func (e *env) note(event core.Event) {
 	w := e.world
 	id := w.emit(e.lane(), trace.Note, w.event, 0, 0)
 	w.scratch = event.AppendText(w.scratch[:0])
 	w.trace.AddBytes(w.scratch)
-	if w.trace.Keeping() {
+	if w.trace.Keeping() { // the trace stores its events, and not only their hash
 		w.trace.Describe(string(w.scratch))
 	}
 	if w.recordsSites() && len(w.scratch) > 0 {
-		w.sites.add(w.current, string(w.scratch))
+		w.sites.add(w.current, string(w.scratch)) // records the task's stack, for the report of a failure
 	}
 	if len(w.observers) == 0 {
 		return
@@ -108,6 +110,7 @@ func (w *World) finalScan() {
 	for _, s := range w.scans {
 		s.check()
 	}
+	// A value that was passed to core.Publish must not have changed since.
 	for _, p := range w.published {
 		p.check(w)
 	}

@@ -54,7 +54,7 @@ func TestPeriodicCallbackRunsBetweenTasksAndAtTheEnd(t *testing.T) {
 	scans := 0
 	var last uint64
 	w := alone(t, 1, func(w *World, env core.Env) {
-		w.Every(10, func() {
+		w.Every(10, func() { // called once in 10 steps
 			require.Nil(t, w.current)
 			scans++
 			last = w.Step()
@@ -88,6 +88,7 @@ func TestLogLinesAreTracedWithTheirTaskAndTime(t *testing.T) {
 	require.Equal(t, 5*ms, e.At)
 	require.Equal(t, `level=WARN msg=late job=j1 g.by=3ms`, e.Text)
 
+	// Quiet turns off the random delays of tasks.
 	silent := NewWorld(Config{Stalls: Quiet(), Chooser: w.config.Chooser})
 	n := silent.AddNode("n", func(core.Env) {})
 	silent.Workload(n, "main", func(env core.Env) { body(silent, env) })
@@ -120,6 +121,6 @@ func TestStepIsCausedByWhatWokeTheTask(t *testing.T) {
 	step := byID(notified.Cause)
 	require.Equal(t, trace.Step, step.Kind)
 	require.Equal(t, "n/main", step.Lane)
-	require.Equal(t, ring.Cause, step.Cause, "the step that rang")
+	require.Equal(t, ring.Cause, step.Cause, "the cause is the step that has called Notify")
 	require.True(t, strings.HasSuffix(byID(step.Cause).Lane, "ringer"))
 }

@@ -78,7 +78,7 @@ func TestOnlyAWorkloadThatNothingCanUnblockIsStuck(t *testing.T) {
 // key, or none if key is empty.
 func runImpatiently(t *testing.T, limit time.Duration, key string, work func(*World, core.Env, *bool)) {
 	t.Helper()
-	w := NewWorld(Config{Stalls: Quiet(), Limit: limit})
+	w := NewWorld(Config{Stalls: Quiet(), Limit: limit}) // Quiet: no random delays
 	w.patience.steps = 1000
 	w.AddNode("server", func(env core.Env) {
 		keepWaking(env.Context(), env, time.Second)
@@ -95,7 +95,7 @@ func runImpatiently(t *testing.T, limit time.Duration, key string, work func(*Wo
 	require.NotNil(t, failure)
 	require.Equal(t, key, failure.Key)
 	if key == KeyStuck {
-		require.Zero(t, failure.At, "nothing has helped since the beginning")
+		require.Zero(t, failure.At, "the workload has made no progress since the beginning")
 		require.Contains(t, failure.Message, "no workload got anywhere since +0s")
 		require.Contains(t, failure.Message, "client/work sleeps")
 		require.Less(t, w.Now(), 2*time.Hour)

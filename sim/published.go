@@ -40,7 +40,7 @@ func (e *env) Published(value any) {
 		w.published = w.published[1:]
 	}
 	p := publication{value: value, digest: inspect.Digest(value), lane: e.lane().Name(), at: w.now}
-	if w.Keeping() {
+	if w.Keeping() { // the trace is kept, so a report can show the line
 		p.site = frames.Caller(0, false)
 	}
 	w.published = append(w.published, p)

@@ -53,7 +53,7 @@ func (w *World) drawRare(point string) bool {
 func (w *World) chooseRare(what string, no, yes uint32, text string) bool {
 	s := w.stream(choice.Config, "rare "+w.config.Rare+what)
 	answer := w.choose(s, 2, []uint32{no, yes})
-	if w.Keeping() {
+	if w.Keeping() { // The run keeps its trace, which needs the description.
 		w.describeChoice(s, answer, w.now, w.lane.Name(), text)
 	}
 	return answer == 1

@@ -13,7 +13,7 @@ import (
 )
 
 // queryRarePoints runs a World in which two nodes, with two tasks each, call env.Rare for each point. It returns each
-// task's answers.
+// task's answers. Config.Rare names the scenario; if it is empty, rare branches are off.
 func queryRarePoints(t *testing.T, config Config, points ...string) (*World, [][]bool) {
 	t.Helper()
 	w := NewWorld(config)
@@ -38,7 +38,7 @@ func queryRarePoints(t *testing.T, config Config, points ...string) (*World, [][
 
 func TestARareBranchIsDrawnOnceARunForAllNodes(t *testing.T) {
 	points := []string{"a/small", "a/short", "b/early", "b/late"}
-	taken, none, apart := map[string]int{}, 0, 0
+	taken, none, differing := map[string]int{}, 0, 0
 	for seed := range uint64(200) {
 		w, answers := queryRarePoints(t, Config{Chooser: choice.NewSeeded(seed), Rare: "toy"}, points...)
 		for _, others := range answers[1:] {
@@ -59,26 +59,26 @@ func TestARareBranchIsDrawnOnceARunForAllNodes(t *testing.T) {
 		}
 		_, theirs := queryRarePoints(t, Config{Chooser: choice.NewSeeded(seed), Rare: "other"}, points...)
 		if !slices.Equal(answers[0], theirs[0]) {
-			apart++
+			differing++
 		}
 	}
 	for _, point := range points {
 		require.InDelta(t, 200/8, taken[point], 18, "%s: one in eight runs", point)
 	}
-	require.Greater(t, none, 90, "every second run takes none")
-	require.Greater(t, apart, 50, "another scenario takes others in the same seeds")
+	require.Greater(t, none, 90, "at least about half of the runs take no rare branch")
+	require.Greater(t, differing, 50, "another scenario takes other branches with the same seeds")
 }
 
 func TestNoRareBranchIsTakenWithoutConfigRareOrWithDefaultChoices(t *testing.T) {
 	recorder := choice.NewRecorder(choice.NewSeeded(3))
 	w, answers := queryRarePoints(t, Config{Chooser: recorder, Stalls: Quiet()}, "a/small")
 	require.Equal(t, [][]bool{{false}, {false}, {false}, {false}}, answers)
-	require.Equal(t, []RareBranch{{Point: "a/small"}}, w.RareBranches(), "it is known that it was asked for")
+	require.Equal(t, []RareBranch{{Point: "a/small"}}, w.RareBranches(), "the point is listed, but not taken")
 	for key := range recorder.Answers() {
 		require.NotContains(t, key, "rare", "nothing is drawn")
 	}
 	_, answers = queryRarePoints(t, Config{Chooser: choice.NewReplayer(nil, nil), Rare: "toy"}, "a/small")
-	require.Equal(t, [][]bool{{false}, {false}, {false}, {false}}, answers, "0 is the quiet answer")
+	require.Equal(t, [][]bool{{false}, {false}, {false}, {false}}, answers, "the default choice takes no branch")
 }
 
 func TestARareBranchIsAChoiceWithAKeyAndADescription(t *testing.T) {

@@ -41,7 +41,7 @@ func (w *World) pick() bool {
 	}
 	l.removeAt(at)
 	t.ticket.pending = false
-	t.ticket.gen++
+	t.ticket.gen++ // invalidates what the schedule still has for this ticket
 	w.resume(t)
 	return true
 }
@@ -68,7 +68,7 @@ func (l *readyQueue) add(it item) {
 func (l *readyQueue) raiseRanks(rank uint16, arrival uint64) {
 	for i := range l.ranks {
 		minimum := rank
-		if arrival > l.ready[i].Arrival && rank < ranks-1 {
+		if arrival > l.ready[i].Arrival && rank < ranks-1 { // the constant ranks is the number of different ranks
 			minimum++
 		}
 		l.ranks[i] = max(l.ranks[i], minimum)

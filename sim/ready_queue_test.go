@@ -49,7 +49,7 @@ func recordAndReplay(t require.TestingT, chooser choice.Chooser, run func(choice
 	require.Equal(t, recorded.Hash(), replayed.Hash(), "%v", recorder.Answers())
 	require.Equal(t, keyOf(recorded), keyOf(replayed))
 	require.Empty(t, replayer.NeverAsked())
-	require.Equal(t, plain.Hash(), recorded.Hash(), "to record changes nothing")
+	require.Equal(t, plain.Hash(), recorded.Hash(), "recording does not change the run")
 }
 
 func keyOf(w *World) string {
@@ -63,6 +63,7 @@ func keyOf(w *World) string {
 func TestWhatAPickerDidReplaysByRanks(t *testing.T) {
 	for name, chooser := range pickers {
 		for _, stalls := range []StallWeights{{}, Quiet()} {
+			// need.Of picks 20 seeds for a quick test, and 100 for a longer one.
 			seeds(t, need.Of[uint64](20, 100), func(seed uint64) {
 				recordAndReplay(t, chooser(seed), func(c choice.Chooser) *World {
 					w := everything(Config{Chooser: c, Stalls: stalls}, func(core.Env) {})
@@ -81,12 +82,12 @@ func TestCrowdedInstantReplaysByRanks(t *testing.T) {
 		program := rapid.SliceOfN(rapid.SliceOfN(rapid.IntRange(0, 7), 1, 12), 2, 5).Draw(rt, "program")
 		name := rapid.SampledFrom([]string{"any", "last"}).Draw(rt, "picker")
 		seed := rapid.Uint64Range(0, 1000).Draw(rt, "seed")
-		recordAndReplay(rt, pickers[name](seed), func(c choice.Chooser) *World { return crowd(c, program) })
+		recordAndReplay(rt, pickers[name](seed), func(c choice.Chooser) *World { return runCrowdedWorld(c, program) })
 	})
 }
 
-// crowd runs tasks, each with a list of operations.
-func crowd(chooser choice.Chooser, program [][]int) *World {
+// runCrowdedWorld runs tasks, each with a list of operations.
+func runCrowdedWorld(chooser choice.Chooser, program [][]int) *World {
 	w := NewWorld(Config{Chooser: chooser, Stalls: Quiet(), WorkloadBound: time.Minute})
 	other := w.AddNode("server", serve)
 	n := w.AddNode("client", func(core.Env) {})
@@ -124,7 +125,7 @@ func crowd(chooser choice.Chooser, program [][]int) *World {
 				case 6:
 					env.Go("child", func() { signals[0].Notify(); env.Yield("child") })
 				case 7:
-					call(env)
+					call(env) // sends 20 requests to the server
 				}
 			}
 		})
@@ -138,7 +139,7 @@ func crowd(chooser choice.Chooser, program [][]int) *World {
 
 func TestFirstComeFirstServedNeedsNoRanks(t *testing.T) {
 	recorder := choice.NewRecorder(firstFirst{choice.NewReplayer(nil, nil)})
-	crowd(recorder, [][]int{{0, 1, 0}, {0, 1, 4}, {4, 4, 6}})
+	runCrowdedWorld(recorder, [][]int{{0, 1, 0}, {0, 1, 4}, {4, 4, 6}})
 	require.Empty(t, recorder.Answers())
 }
 

@@ -21,7 +21,7 @@ func (w *World) EndFaults() {
 			n.end(e)
 		}
 	}
-	if w.injector != nil {
+	if w.injector != nil { // it injects the faults of InjectAtSites
 		w.injector.Until = 0
 	}
 	w.net.rules = nil

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// In the tests of this file, overLink sends the message "first" from node a to node b, and then calls its function.
+// In the tests of this file, fixedNet returns a World whose network makes no random choices of its own. overLink sends
+// the message "first" from node a to node b, and then calls its function.
 func TestFirstRuleThatDecidesWins(t *testing.T) {
 	w := fixedNet(1, fixedLatency())
 	w.AddRule("no opinion", func(Packet) Verdict { return NextRule() })
@@ -79,7 +80,7 @@ func TestDelayedPacketIsNotOvertakenWithinItsClass(t *testing.T) {
 func TestARuleMayCrashTheSenderWhichThenDoesNothingMore(t *testing.T) {
 	for _, kind := range []string{"tcp", "udp"} {
 		w := fixedNet(1, fixedLatency())
-		went := false
+		continued := false
 		a := w.AddNode("a", asleep)
 		w.AddNode("b", func(env core.Env) { listen(t, env, kind, ":7000") })
 		w.AddRule("crash", func(Packet) Verdict {
@@ -89,9 +90,9 @@ func TestARuleMayCrashTheSenderWhichThenDoesNothingMore(t *testing.T) {
 		w.Workload(a, "send", func(env core.Env) {
 			nap(t, env, time.Millisecond)
 			_ = listen(t, env, kind, ":0").Send(env.Context(), "b:7000", normal("last"))
-			went = true
+			continued = true
 		})
 		mustRun(t, w)
-		require.False(t, went, kind)
+		require.False(t, continued, kind)
 	}
 }

@@ -72,7 +72,7 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 	if err == nil && t.workload {
 		s.env.world.noteProgress()
 	}
-	s.env.world.injector.mayDelay()
+	s.env.world.injector.mayDelay() // may inject a delay at the caller's line
 	return err
 }
 

@@ -60,7 +60,7 @@ func newInjector(w *World, f SiteFaults) *injector {
 
 // visit returns the site of the running task's call, or nil if it can have no fault.
 func (n *injector) visit(op siteOperation) *callSite {
-	if detector.Built {
+	if detector.Built { // in a build with -race, hide the injector from the race detector
 		defer detector.Hide().Restore()
 	}
 	if n == nil || n.world.current == nil || n.world.current.env.dead {
@@ -86,6 +86,8 @@ func (n *injector) visit(op siteOperation) *callSite {
 	return s
 }
 
+// leavesOut reports whether a site gets no faults. SiteFaults names functions: faults are limited to those in Only,
+// those in Except get none, and the mailboxes of the functions in NeverFull are never found full.
 func (n *injector) leavesOut(key siteKey) bool {
 	isWanted := len(n.Only) == 0
 	for _, function := range key.Functions {
@@ -136,6 +138,8 @@ func (n *injector) draw(s *callSite, faults int) int {
 	if s.changes != n.changes {
 		s.changes, s.visits = n.changes, min(s.visits, routineVisits)
 	}
+	// The task draws one rank for each of its steps, so the number of draws is its age. OneIn is the inverse
+	// probability of a fault at the first visit of a site.
 	odds := s.oddsAgainst(n.OneIn, n.world.current.picks.Draws() < youngSteps)
 	n.weights = append(n.weights[:0], uint32(min(faults*odds, 1<<30)))
 	for range faults {
@@ -152,7 +156,7 @@ func (n *injector) draw(s *callSite, faults int) int {
 func (n *injector) record(s *callSite, answer int, text string) {
 	w, t := n.world, n.world.current
 	s.injected, n.end = true, w.now+n.MaxDelay
-	if w.Keeping() {
+	if w.Keeping() { // whether the trace is kept
 		w.describeChoice(s.stream, answer, w.now, t.lane.Name(), text)
 	}
 	if w.sites != nil && s.operation != continues {

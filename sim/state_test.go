@@ -32,10 +32,10 @@ func TestStateListsTasksClocksAndPacketsInTransit(t *testing.T) {
 		_ = env.Sleep(env.Context(), time.Minute)
 	})
 	server.SkewWall(time.Second)
-	client.DriftSteady(500)
+	client.DriftSteady(500) // its monotonic clock runs 500 ppm fast
 	w.After(time.Second, "hold", func() { w.Hold(Link{"server", "client"}) })
 	at := map[string]string{}
-	w.Every(1, func() {
+	w.Every(1, func() { // after every step
 		if strings.HasSuffix(w.TraceSince(int(w.Events() - 1))[0].Text, "5 bytes") && at["sent"] == "" {
 			at["sent"] = w.State()
 		}

@@ -156,6 +156,7 @@ func (t *task) run() {
 //go:noinline
 func (t *task) call() {
 	f := t.f
+	// The race detector sees the task's own code, although the simulator is hidden from it.
 	if detector.Built {
 		defer detector.Reveal().Restore()
 	}

@@ -41,12 +41,12 @@ func (t *task) begin() {
 	t.woken = false
 	t.verb = waitNone
 	if w.codeStacks != nil {
-		w.codeStacks.setCurrent(&t.ticket)
+		w.codeStacks.setCurrent(&t.ticket) // the ticket is the task's handle in the World's schedule
 	}
 	if w.sites != nil {
 		w.sites.resume(t)
 	}
-	w.emitCause(&t.lane, trace.Step, t.ticket.cause, 0, 0)
+	w.emitCause(&t.lane, trace.Step, t.ticket.cause, 0, 0) // a lane is the task's name in the trace
 }
 
 // park makes the running task wait until the virtual time due, or until it is woken. The caller must first register the
@@ -62,7 +62,7 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 		t.abandon() // the task has crashed its own node in this step
 	}
 	t.ticket.cause, t.due = cause, due
-	if t.env.rules != nil {
+	if t.env.rules != nil { // the node has declared invariants or obligations
 		t.verb = verb
 		t.checkRules()
 	}
@@ -133,7 +133,7 @@ func (w *World) drawReady(t *task) (stall time.Duration, rank uint16) {
 			t.env.node.stalled++
 		}
 	}
-	if w.trace.Keeping() {
+	if w.trace.Keeping() { // the trace keeps its events, so they need text
 		w.describeReady(t, stall, rank)
 	}
 	return stall, rank

@@ -50,7 +50,7 @@ func TestNotifyThatCoincidesWithTimeoutIsNotLost(t *testing.T) {
 			first[err == nil]++
 			require.Equal(t, notified, err == nil)
 			if err != nil {
-				require.NoError(t, signal.Wait(env.Context(), time.Second), "remembered")
+				require.NoError(t, signal.Wait(env.Context(), time.Second), "the notification is still pending")
 			}
 		})
 	})
@@ -202,7 +202,7 @@ func TestLockIsExclusiveAndPassedOn(t *testing.T) {
 			winners[order[1]] = true
 		})
 	})
-	require.Len(t, winners, 4, "who gets a lock that is passed on is a choice")
+	require.Len(t, winners, 4, "the seed decides which waiter gets an unlocked lock")
 }
 
 func TestUnlockOfAnUnlockedLockPanics(t *testing.T) {

@@ -16,7 +16,8 @@ func (w *World) warn(text string) {
 	}
 }
 
-// rejectOutsideRun panics if the body of a check runs a World that was not made by check.Run.World.
+// rejectOutsideRun panics if the body of a check runs a World that was not made by check.Run.World. A World with
+// Config.KeepTasks, whose tasks stay for inspection after its run, is exempt.
 func (w *World) rejectOutsideRun() {
 	if !w.unseeded || w.config.KeepTasks {
 		return
@@ -50,7 +51,7 @@ const realTimeout = "counts real time, which hardly passes in a simulated run; u
 // the schedule. It is called when package context looks up its own type in a context of the Env, as it does for every
 // new child.
 func (w *World) warnOfNativeContext() {
-	if !w.Keeping() {
+	if !w.Keeping() { // whether the run keeps its trace
 		return
 	}
 	pcs := make([]uintptr, 16)

@@ -92,7 +92,7 @@ func TestWatchdogIsSilentWhileStepsEnd(t *testing.T) {
 			dog.checkWorlds()
 			require.Equal(t, waiting, w.heartbeat.state.Load())
 			_ = env.Sleep(env.Context(), ms)
-			require.Equal(t, beating, w.heartbeat.state.Load(), "the step's end answers")
+			require.Equal(t, beating, w.heartbeat.state.Load(), "a finished step resets the heartbeat")
 		}
 	})
 	dog.add(w)

@@ -126,6 +126,8 @@ func NewWorld(config Config) *World {
 	if config.DataRaces {
 		w.drawFinerSteps()
 	}
+	// Package detector controls Go's race detector; Built says that the binary has -race. natives.Probed is nil except
+	// in a probe.
 	watchesRaces := config.DataRaces && detector.Built || !config.IgnoreDataRaces && detector.Supported
 	if watchesRaces && natives.Probed == nil {
 		w.races = newRaceWatch(w)
@@ -149,7 +151,7 @@ func (w *World) Step() uint64 {
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}
-	w.touch(choice.Everything)
+	w.touch(choice.Everything) // records that the step depends on all shared state
 	return w.step
 }
 

@@ -9,7 +9,7 @@ type Spare struct {
 	idle    []*coroutine
 	items   []item         // the buffer of the World's queue of scheduled events
 	ready   []choice.Ready // with tickets, the buffers of its queue of ready tasks
-	tickets []*ticket
+	tickets []*ticket      // a ticket is the handle by which a task is scheduled
 }
 
 // lendTo passes the spare memory to a new World. Coroutines are taken as they are needed.

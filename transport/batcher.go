@@ -29,7 +29,8 @@ func newBatcher(window uint32) *batcher {
 	return b
 }
 
-// add queues the control frames of c, and adds the flow-control credit that the peer has granted.
+// add queues the control frames of c, including c.grant, the flow-control credit for the peer. It also adds c.granted,
+// the credit that the peer has granted.
 func (b *batcher) add(c control) {
 	b.control.ping = b.control.ping || c.ping
 	b.control.pong = b.control.pong || c.pong

@@ -33,6 +33,7 @@ func TestBatchIsInOrderOfUrgency(t *testing.T) {
 	put(b, core.Low, []byte("l"))
 	put(b, core.Normal, []byte("n"), []byte("n"))
 	put(b, core.Critical, []byte("c"))
+	// grant is window space to give to the peer; granted, in a later test, is window space that the peer has given.
 	b.add(control{grant: [core.ClassCount]uint32{core.Low: 9}})
 	require.Equal(t, []core.Class{core.Low, core.Critical, core.Normal, core.Normal, core.Low},
 		classesIn(t, b.fill(nil)), "the grant of the Low window, then messages")
@@ -67,7 +68,7 @@ func TestFullWindowBlocksOnlyItsClass(t *testing.T) {
 	put(b, core.High, make([]byte, 100), make([]byte, 1))
 	put(b, core.Low, make([]byte, 100))
 	require.Equal(t, []core.Class{core.High, core.Low}, classesIn(t, b.fill(nil)))
-	require.Empty(t, b.fill(nil), "the second High message has no window")
+	require.Empty(t, b.fill(nil), "the High window is too small for the second message")
 	b.add(control{granted: [core.ClassCount]int{core.High: messageCost}})
 	require.Empty(t, b.fill(nil), "one byte is missing")
 	b.add(control{granted: [core.ClassCount]int{core.High: 1}})
@@ -131,10 +132,10 @@ func TestOutboxRefusesBeyondItsBounds(t *testing.T) {
 
 	b := newBatcher(1 << 20)
 	o.collect(b, false)
-	require.ErrorIs(t, o.push(core.Message{}), core.ErrQueueFull, "what the writer holds still counts")
+	require.ErrorIs(t, o.push(core.Message{}), core.ErrQueueFull, "unwritten messages count toward the bound")
 	b.fill(nil)
 	o.collect(b, false)
-	require.NoError(t, o.push(core.Message{Body: make([]byte, 100)}), "what is written does not")
+	require.NoError(t, o.push(core.Message{Body: make([]byte, 100)}), "written messages do not count")
 	require.Equal(t, 1, o.end())
 	require.ErrorIs(t, o.push(core.Message{}), errGone)
 }
@@ -149,7 +150,7 @@ func TestOutboxWakesAnIdleWriterOnce(t *testing.T) {
 	require.Len(t, o.wake, 1)
 	<-o.wake
 	idle, _ = o.collect(b, true)
-	require.False(t, idle, "there is something new")
+	require.False(t, idle, "the writer has new messages")
 	o.drain()
 	require.Empty(t, o.wake, "the writer was not idle")
 	_, drained = o.collect(b, true)

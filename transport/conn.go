@@ -96,6 +96,7 @@ func (c *conn) end(cause error) {
 		}
 		_ = c.net.Close()
 		count := &c.endpoint.node.count
+		// lostTail counts the queued messages that will never be written.
 		count.lostTail.Add(uint64(c.out.end()))
 		c.endpoint.detach(c)
 		if orderly || errors.Is(cause, errKilled) {

@@ -335,7 +335,7 @@ func TestPeersThatDialEachOtherAtOnceKeepBothWays(t *testing.T) {
 		}
 		running.Wait()
 		require.Zero(t, a.Counters().ConnectionsReplaced+b.Counters().ConnectionsReplaced)
-		require.Zero(t, a.Counters().LostTail+b.Counters().LostTail)
+		require.Zero(t, a.Counters().LostTail+b.Counters().LostTail) // messages lost with a broken connection
 	}
 }
 

@@ -45,6 +45,8 @@ func TestHeaderOutOfBoundsIsRefused(t *testing.T) {
 	}
 }
 
+// plainHello returns a valid hello, the first frame of a connection. low and high are the lowest and the highest
+// version of the protocol that its sender speaks, and dial numbers the sender's dials.
 func plainHello() hello {
 	return hello{low: 1, high: 3, endpoint: 77, limit: 1000, window: 5000, name: "g1", role: "gate", dial: 3}
 }
@@ -126,6 +128,8 @@ func decode(stream []byte, limit uint32, window int) (messages []core.Message, e
 		if err != nil {
 			return messages, err
 		}
+		// place returns the buffer for the frame's payload. Its callback charges a new message to the flow-control
+		// window.
 		payload, err := frames.place(h, func(class core.Class, cost int) bool {
 			granted[class] += cost
 			return granted[class] <= window

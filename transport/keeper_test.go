@@ -91,7 +91,7 @@ func (n *fakeNetwork) dial(ctx context.Context, _, address string) (net.Conn, er
 	near, far := fakeSocket{remote: address}, fakeSocket{}
 	near.Conn, far.out = n.pipe()
 	far.Conn, near.out = n.pipe()
-	n.servers[address].admit(far)
+	n.servers[address].admit(far) // the server accepts the connection
 	return near, nil
 }
 
@@ -115,7 +115,7 @@ func onFakeNetwork(t *testing.T, test func(*testing.T, *fakeNetwork)) {
 			require.NoError(t, err)
 			t.Cleanup(node.Kill)
 			e := newEndpoint(node, fakeListener{})
-			node.adopt(e)
+			node.adopt(e) // registers the endpoint with its node
 			go e.keepAliveLoop()
 			return e
 		}

@@ -146,6 +146,7 @@ func (f fact) AppendText(b []byte) []byte { return append(b, f...) }
 
 func TestNoRareBranchIsTakenInProduction(t *testing.T) {
 	for _, perturb := range []uint64{0, 7} {
+		// A nonzero Perturb is the seed of short random delays, for tests that look for races.
 		env := newNode(t, transport.Config{Name: "n1", Perturb: perturb}).Env()
 		for _, point := range []string{"", "n/small", "n/short"} {
 			require.False(t, env.Rare(point), point)
@@ -188,7 +189,7 @@ func TestStopWritesWhatIsQueued(t *testing.T) {
 	for range count {
 		receive(t, to, strings.Repeat("x", 1000))
 	}
-	require.Zero(t, a.Counters().LostTail)
+	require.Zero(t, a.Counters().LostTail) // LostTail counts the messages that were queued when a connection broke.
 	require.Equal(t, uint64(count), a.Counters().MessagesSent)
 }
 

@@ -151,9 +151,9 @@ func (r *reader) deliver() bool {
 	case e.inbox.put(r.conn, r.batch):
 		count.messagesReceived.Add(uint64(len(r.batch)))
 	case e.isClosed(): // keep reading, so that what is queued can still be written
-		count.unclaimed.Add(uint64(len(r.batch)))
+		count.unclaimed.Add(uint64(len(r.batch))) // dropped, because the endpoint is closed
 	default:
-		count.fenced.Add(uint64(len(r.batch)))
+		count.fenced.Add(uint64(len(r.batch))) // dropped, because the peer has moved to another connection
 		useful = false
 	}
 	clear(r.batch)

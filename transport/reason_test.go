@@ -62,11 +62,11 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 		"silence": {hasty, rawServer(t, readAll), "no response within 50ms to the handshake"},
 		"closes":  {e, rawServer(t, func(net.Conn) {}), ""},
 		"a new node": {e, rawServer(t, func(s net.Conn) {
-			_, _ = s.Write(rawHello(7, 9, 1, "new"))
+			_, _ = s.Write(rawHello(7, 9, 1, "new")) // a peer that speaks the protocol versions 7 to 9
 			readAll(s)
 		}), "node n speaks versions 2 to 2 of the protocol and node new 7 to 9: upgrade the earlier release"},
 		"a full node": {e, rawServer(t, func(s net.Conn) {
-			_, _ = s.Write(rawFrame(2, 0, 4, []byte("full")...))
+			_, _ = s.Write(rawFrame(2, 0, 4, []byte("full")...)) // a refusal, whose reason has 4 bytes
 			readAll(s)
 		}), `the peer refuses the connection: "full"`},
 	}

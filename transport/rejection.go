@@ -17,6 +17,7 @@ const (
 // ErrNeedsCertificate matches the error of a Send that was refused for the reason NeedsCertificate.
 var ErrNeedsCertificate = errors.New(NeedsCertificate)
 
+// errCrowded matches a rejection for the reason tooManyConnections.
 var errCrowded = errors.New(tooManyConnections)
 
 // rejectionError is a decoded reject frame.

@@ -16,7 +16,7 @@ func TestRejectionsDecodeToSentinels(t *testing.T) {
 		"connections to this node need a certificate": {true, true},
 		"the certificate is revoked":                  {true, false},
 	} {
-		err := &refusedError{parseRejection([]byte(payload)), true}
+		err := &refusedError{parseRejection([]byte(payload)), true} // true: the peer has refused, not this node
 		require.EqualError(t, err, `the peer refuses the connection: "`+payload+`"`)
 		require.Equal(t, want.permanent, errors.Is(err, core.ErrRefused), payload)
 		require.Equal(t, want.needsCertificate, errors.Is(err, ErrNeedsCertificate), payload)

@@ -13,7 +13,7 @@ const sendTries = 3
 
 func (e *endpoint) Send(ctx context.Context, to core.Address, m core.Message) error {
 	e.node.exitIfDead()
-	e.node.perturb.delay()
+	e.node.perturb.delay() // a random delay, if Config.Perturb asks for it
 	if err := e.send(ctx, to, m); err != nil {
 		e.node.exitIfDead()
 		// Definite, because send returns an error only if the message has not reached the queue of a connection.

@@ -96,7 +96,7 @@ func TestBothSidesOfARefusalGetItsReason(t *testing.T) {
 			to := listen(t, newNode(t, transport.Config{Name: "b", TLS: c.to, Log: log.logger()}))
 			err := from.Send(t.Context(), to.Addr(), text("hello"))
 			require.EqualError(t, err, "cannot reach "+string(to.Addr())+": "+c.sent)
-			require.Equal(t, c.to != nil, errors.Is(err, core.ErrRefused), "another try has the same answer")
+			require.Equal(t, c.to != nil, errors.Is(err, core.ErrRefused), "only a TLS peer gives a final refusal")
 			log.await(c.refused)
 		})
 	}

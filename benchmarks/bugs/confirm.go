@@ -22,10 +22,11 @@ func (s settings) confirm(ctx context.Context, of subject, noSync bool, f failur
 		return false, nil
 	}
 	program := filepath.Join(s.folder, of.name)
+	// clusters is the folder of the module with the stores.
 	if _, err := goCommand(ctx, clusters, "build", "-o", program, "./stores/"+of.name); err != nil {
 		return false, err
 	}
-	if f.EndedNode != "" {
+	if f.EndedNode != "" { // the store's process has crashed
 		return s.confirmPanic(ctx, program, noSync)
 	}
 	disk, err := os.MkdirTemp(s.folder, "disk")

@@ -125,6 +125,7 @@ func (s settings) verifyFixes(ctx context.Context, b fixable) (wrong error) {
 	// line serves as the racing line too.
 	check := lines[0]
 	race := lines[max(0, slices.IndexFunc(lines, func(l config.Line) bool { return l.Role == config.Racing }))]
+	// atCheck and atRace generate wrong fixes, such as a sleep, at the failing line and at the racing line.
 	try(check.File, func(s source) []fix { return s.atCheck(check.Number) })
 	if !b.inServer() {
 		try(race.File, func(s source) []fix { return s.atRace(race.Number) })

@@ -144,14 +144,14 @@ func (s source) largerBuffers(test string) []fix {
 
 const rightFix = "the right fix"
 
-// corrected returns the right fix: it replaces the function named test with the function named form, which is the same
-// test without the bug.
-func (s source) corrected(test, form string) fix {
+// corrected returns the right fix: it replaces the function named test with the function named fixedTest, which is the
+// same test without the bug.
+func (s source) corrected(test, fixedTest string) fix {
 	var changes []change
 	for _, declaration := range s.file.Decls {
 		if f, ok := declaration.(*ast.FuncDecl); ok && f.Name.Name == test {
 			changes = append(changes, change{f.Pos(), f.End(), ""})
-		} else if ok && f.Name.Name == form {
+		} else if ok && f.Name.Name == fixedTest {
 			changes = append(changes, change{f.Name.Pos(), f.Name.End(), test})
 		}
 	}

@@ -58,6 +58,7 @@ func requireAccountedFor(t *testing.T, way string, args ...string) {
 		require.Positive(t, a.Count(account.Skipped), out)
 	default:
 		require.NotEqual(t, exitcode.OK, code, out)
+		// Doubts describes the runs that may be failures, although they do not count as such.
 		require.True(t, a.Failed > 0 || a.Doubts() != "", out)
 	}
 }
@@ -76,6 +77,7 @@ func TestEachCommandAccountsForEveryEnd(t *testing.T) {
 	ways := append([]string{"once", "skip", "pass"}, failingEnds...)
 
 	t.Run("test", func(t *testing.T) {
+		// Only the full suite tries all ways.
 		forEachEnd(t, ways[:need.AtFull(5, len(ways))], func(t *testing.T, way string) {
 			requireAccountedFor(t, way, "test", "--seeds=20", "--shrink=0")
 		})

@@ -186,9 +186,9 @@ func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T)
 			fixed := strings.Replace(buggy, k.bug, k.fix, 1)
 			r.commit("write it", append(slices.Clone(k.files), source, fixed)...)
 			r.commit("break it", source, buggy)
-			own := r.run // Built-in scenarios are compiled into the command, so it must be rebuilt with the bug.
+			runBuggy := r.run // Built-in scenarios are compiled into the command, so it must be rebuilt with the bug.
 			if k.files == nil {
-				own = buildInRepository(t)
+				runBuggy = buildInRepository(t)
 			}
 			expect := func(code int, says string) func(int, string) {
 				return func(got int, out string) {
@@ -205,7 +205,7 @@ func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T)
 				merged = shard
 			} else {
 				flags := []string{"--seed=1", "--shrink=0", "--shard=1/1", "--out", shard}
-				expect(exitcode.Failed, "FAIL")(own(slices.Concat(k.search[:1], flags, k.search[1:])...))
+				expect(exitcode.Failed, "FAIL")(runBuggy(slices.Concat(k.search[:1], flags, k.search[1:])...))
 				expect(exitcode.Failed, "1 new")(r.run("merge", shard, "--out", merged))
 			}
 			file := onlyFailure(t, merged)
@@ -214,7 +214,7 @@ func TestEveryKindOfFailureFileIsMergedReplayedVerifiedAndBisected(t *testing.T)
 			if k.with != nil { // Only flags can name a setup command.
 				replay = append([]string{"test", "--replay", file}, k.with...)
 			}
-			expect(exitcode.Failed, "replayed: identical")(own(replay...))
+			expect(exitcode.Failed, "replayed: identical")(runBuggy(replay...))
 			expect(exitcode.Failed, "still fails")(r.run(verify...))
 			expect(exitcode.OK, `first bad commit: \w+ break it\nsure: `)(
 				r.run(append([]string{"bisect", file, "HEAD~1", "HEAD", "--seeds=80", "--for=1h"}, k.with...)...))

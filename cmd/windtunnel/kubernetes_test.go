@@ -97,7 +97,7 @@ func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 	require.Equal(t, fmt.Sprintf("merge %s/shards/1 --out %[1]s/merged\n", data), args)
 
 	_, err = run(readManifests(t, "merge.yaml")[0])
-	require.EqualError(t, err, "exit status 4", "no shard has run since")
+	require.EqualError(t, err, "exit status 4", "no shard has run since the last merge")
 	_, err = run(job)
 	require.NoError(t, err)
 	_, err = run(readManifests(t, "merge.yaml")[0])

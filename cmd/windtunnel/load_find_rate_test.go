@@ -50,6 +50,7 @@ func TestFindRateNamesTheTimeThatLongIterationsNeed(t *testing.T) {
 // The target serves 200 requests a second, whatever else the machine does: see target.Config.Parallel.
 func TestTheHighestRateOfATargetIsFound(t *testing.T) {
 	need.RealTime(t)
+	// start runs a windtunnel command as a server until the test ends.
 	target := start(t, "target", "--listen", "127.0.0.1:0", "--latency", "20ms", "--parallel", "4")
 	for range need.AtFull(1, 5) {
 		out, began := filepath.Join(t.TempDir(), "results.json"), time.Now()
@@ -76,6 +77,6 @@ func TestTheLoadGeneratorIsNamedAsTheLimit(t *testing.T) {
 	require.Equal(t, exitcode.Unreliable, code)
 	found := readResults(t, out).HighestRate
 	require.Equal(t, results.LimitGenerator, found.Limit)
-	require.Nil(t, found.High)
+	require.Nil(t, found.High) // no rate has failed the criteria, so the result has no upper end
 	require.Contains(t, said, "the load generator is the limit")
 }

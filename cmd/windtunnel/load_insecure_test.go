@@ -13,8 +13,8 @@ import (
 
 func TestASecretCrossesTheNetworkInTheClearOnlyWithTheFlag(t *testing.T) {
 	t.Setenv("KEY", "k7f3a9c1")
-	gate := start(t, "gate", "--listen", "127.0.0.1:0").address
-	beyond := strings.Replace(gate, "127.0.0.1", "0.0.0.0", 1) // no loopback address, but it leads to this machine
+	gate := start(t, "gate", "--listen", "127.0.0.1:0").address     // starts a gate as a child process
+	nonLoopback := strings.Replace(gate, "127.0.0.1", "0.0.0.0", 1) // It still leads to this machine.
 	accounts := filepath.Join(t.TempDir(), "accounts.csv")
 	require.NoError(t, os.WriteFile(accounts, []byte("user,password\nann,k7f3a9c1\n"), 0o600))
 	for keys, hasSecret := range map[string]bool{
@@ -25,16 +25,16 @@ func TestASecretCrossesTheNetworkInTheClearOnlyWithTheFlag(t *testing.T) {
 	} {
 		job := jobFile(t, "{name: a, target: 'http://127.0.0.1:1', datacenters: [absent], "+
 			"workflows: [{name: a, rate: 1/s, duration: 1s, "+keys+"}]}")
-		code, _, problems := windtunnel(t, "run", job, "--detach", "--gate", beyond)
+		code, _, stderr := windtunnel(t, "run", job, "--detach", "--gate", nonLoopback)
 		if !hasSecret {
-			require.Zero(t, code, problems)
+			require.Zero(t, code, stderr)
 			continue
 		}
 		require.Equal(t, exitcode.Usage, code, keys)
-		require.Contains(t, problems, "windtunnel token client")
-		for _, allowed := range [][]string{{beyond, "--insecure"}, {gate}} {
-			code, _, problems = windtunnel(t, append([]string{"run", job, "--detach", "--gate"}, allowed...)...)
-			require.Zero(t, code, problems)
+		require.Contains(t, stderr, "windtunnel token client")
+		for _, allowed := range [][]string{{nonLoopback, "--insecure"}, {gate}} {
+			code, _, stderr = windtunnel(t, append([]string{"run", job, "--detach", "--gate"}, allowed...)...)
+			require.Zero(t, code, stderr)
 		}
 	}
 }

@@ -16,12 +16,13 @@ import (
 func TestAGateKeepsResults(t *testing.T) {
 	t.Parallel()
 	kept := filepath.Join(t.TempDir(), "kept")
+	// start runs a windtunnel command as a server until the test ends.
 	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--results", kept, "--retention", "5s", "--web", "127.0.0.1:0")
 	at := regexp.MustCompile(`listens on (\S+)`).FindStringSubmatch(gate.said)[1]
 	site := gate.next(t, `see (http://\S+)/`)
 	manager := start(t, "manager", "--datacenter", "dc", "--listen", "127.0.0.1:0", "--gate", at)
-	leads := regexp.MustCompile(`listens on ([^\s,]+)`).FindStringSubmatch(manager.said)[1] // the manager's address
-	start(t, "worker", "--name", "a", "--cores", "2", "--manager", leads)
+	managerAt := regexp.MustCompile(`listens on ([^\s,]+)`).FindStringSubmatch(manager.said)[1]
+	start(t, "worker", "--name", "a", "--cores", "2", "--manager", managerAt)
 
 	out := filepath.Join(t.TempDir(), "results.json")
 	job := strings.NewReplacer("name: short", "name: <i>short</i>", "dc-a, dc-b", "dc").Replace(shortJob)

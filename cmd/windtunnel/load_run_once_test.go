@@ -53,13 +53,13 @@ func TestADryRunShowsRequestsResponsesAndErrors(t *testing.T) {
 	}))
 	defer target.Close()
 	job := jobFile(t, strings.ReplaceAll(jobToTry, "URL", target.URL))
-	code, said, problems := windtunnel(t, "run", job, "--once")
-	require.Equal(t, exitcode.Failed, code, "%s%s", said, problems)
+	code, out, stderr := windtunnel(t, "run", job, "--once")
+	require.Equal(t, exitcode.Failed, code, "%s%s", out, stderr)
 	mu.Lock()
 	require.Equal(t, []string{"/login", "/cart", "/pay"}, paths)
 	mu.Unlock()
-	said = regexp.MustCompile(`after .*?\)`).ReplaceAllString(strings.ReplaceAll(said, target.URL, "URL"), "after TIME")
-	said = regexp.MustCompile(`  [<>] (Host|Content-(Length|Type)): .*\n`).ReplaceAllString(said, "")
+	out = regexp.MustCompile(`after .*?\)`).ReplaceAllString(strings.ReplaceAll(out, target.URL, "URL"), "after TIME")
+	out = regexp.MustCompile(`  [<>] (Host|Content-(Length|Type)): .*\n`).ReplaceAllString(out, "")
 	require.Equal(t, `
 login
   > GET URL/login?***
@@ -89,15 +89,15 @@ report
   not tried: it starts after buy
 
 2 of 3 requests ok
-`, said)
+`, out)
 
-	code, said, _ = windtunnel(t, "run", target.URL+"/login", "--once")
-	require.Zero(t, code, said)
-	require.Contains(t, said, "\n1 of 1 requests ok\n")
+	code, out, _ = windtunnel(t, "run", target.URL+"/login", "--once")
+	require.Zero(t, code, out)
+	require.Contains(t, out, "\n1 of 1 requests ok\n")
 	for _, flags := range [][]string{{"--gate", "127.0.0.1:1"}, {"--rate", "1/s"}, {"--threshold", "p95 < 1s"}} {
-		code, _, problems := windtunnel(t, append([]string{"run", target.URL, "--once"}, flags...)...)
+		code, _, stderr := windtunnel(t, append([]string{"run", target.URL, "--once"}, flags...)...)
 		require.Equal(t, exitcode.Usage, code)
-		require.Contains(t, problems, "--once: leave out "+flags[0]+": ")
+		require.Contains(t, stderr, "--once: leave out "+flags[0]+": ")
 	}
 }
 
@@ -105,9 +105,9 @@ func TestADryRunSaysThatItWritesNoResult(t *testing.T) {
 	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer target.Close()
 	result := filepath.Join(t.TempDir(), "results.json")
-	code, _, problems := windtunnel(t, "run", target.URL, "--once", "--out", result)
-	require.Zero(t, code, problems)
-	require.Contains(t, problems, "warning: --out is not written")
+	code, _, stderr := windtunnel(t, "run", target.URL, "--once", "--out", result)
+	require.Zero(t, code, stderr)
+	require.Contains(t, stderr, "warning: --out is not written")
 	require.NoFileExists(t, result)
 }
 
@@ -115,8 +115,8 @@ func TestFlagsOverrideTheRateAndDurationOfAJobFile(t *testing.T) {
 	server := newWitness(t, func(int, *http.Request) int { return http.StatusOK }) // a target that counts requests
 	job := jobFile(t, "name: long\nthresholds: {send_lag_p99: 1h}\ntarget: "+server.URL+"\n"+
 		`workflows: [{name: a, rate: 50/s, duration: 5h, http: {url: /}}]`)
-	code, said, problems := windtunnel(t, "run", job, "--rate", "20/s", "--for", "200ms")
-	require.Zero(t, code, "%s%s", said, problems)
+	code, out, stderr := windtunnel(t, "run", job, "--rate", "20/s", "--for", "200ms")
+	require.Zero(t, code, "%s%s", out, stderr)
 	require.Equal(t, 4, server.received)
 }
 
@@ -128,8 +128,8 @@ func TestRandomValuesDifferBetweenDryRunsUnlessTheJobHasASeed(t *testing.T) {
 		job := jobFile(t, "name: a\ntarget: "+target.URL+"\n"+seed+
 			"\nworkflows: [{name: a, rate: 1/s, duration: 1s, http: {url: '/${uuid}'}}]")
 		for range 2 {
-			code, said, problems := windtunnel(t, "run", job, "--once")
-			require.Zero(t, code, "%s%s", said, problems)
+			code, out, stderr := windtunnel(t, "run", job, "--once")
+			require.Zero(t, code, "%s%s", out, stderr)
 		}
 		first, second := <-paths, <-paths
 		require.Equal(t, same, first == second, seed)
@@ -144,8 +144,8 @@ func TestOnceSendsAWorkflowWithoutARateOrUsers(t *testing.T) {
 		for i := range steps {
 			text += fmt.Sprintf("  - {name: like%d, http: {method: POST, url: /likes}}\n", i)
 		}
-		code, said, problems := windtunnel(t, "run", jobFile(t, text), "--once")
-		require.Zero(t, code, "%s%s", said, problems)
-		require.Contains(t, said, fmt.Sprintf("%d of %[1]d requests ok", steps))
+		code, out, stderr := windtunnel(t, "run", jobFile(t, text), "--once")
+		require.Zero(t, code, "%s%s", out, stderr)
+		require.Contains(t, out, fmt.Sprintf("%d of %[1]d requests ok", steps))
 	}
 }

@@ -150,7 +150,7 @@ func TestInterruptedRunCancelsItsJobAndLeavesNothingBehind(t *testing.T) {
 	r, got := readResults(t, out), received(t, report)
 	require.Equal(t, "CANCELLED", r.State)
 	require.Equal(t, 130, r.ExitCode)
-	require.True(t, got.Complete, "the target was not stopped in order")
+	require.True(t, got.Complete, "the target was not shut down cleanly")
 	require.NoError(t, audit.AddsUp(r))
 	require.NoError(t, audit.Explains(r, got.Received))
 }

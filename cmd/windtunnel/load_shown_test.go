@@ -48,7 +48,8 @@ func (s *shown) until(pattern string) []string {
 		}
 	}
 	_ = s.Wait()
-	require.Failf(s.t, "it ended before", "%s\n%s%s", pattern, strings.Join(s.said, "\n"), &s.problems)
+	require.Failf(s.t, "the command ended before a line matched",
+		"%s\n%s%s", pattern, strings.Join(s.said, "\n"), &s.problems)
 	return nil
 }
 

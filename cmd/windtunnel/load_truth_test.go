@@ -68,7 +68,7 @@ type truth struct {
 const steps = `steps: [{name: list, http: {url: /list}, pause: 200ms}, {name: cart, http: {url: /cart}},
       {name: pay, http: {url: /pay}}]`
 
-// shop is truth.paths for the workflow "buy" with these steps.
+// shop is the field paths of a test case for the workflow "buy" with these steps.
 var shop = map[string]string{"/list": "buy/list", "/cart": "buy/cart", "/pay": "buy/pay"}
 
 // truths returns all test cases.
@@ -89,7 +89,7 @@ func truths() []truth {
 				return http.StatusOK
 			},
 			also: func(t *testing.T, r *results.Document) {
-				require.GreaterOrEqual(t, *r.Iterations.Duration.Min, 200.0, "with the pause")
+				require.GreaterOrEqual(t, *r.Iterations.Duration.Min, 200.0, "the duration includes the pause")
 				require.Less(t, *r.Iterations.WithoutPauses.Mean, *r.Iterations.Duration.Mean)
 			},
 		},
@@ -123,7 +123,7 @@ func troubles() []truth {
 				}
 			}(),
 			also: func(t *testing.T, r *results.Document) {
-				require.Less(t, r.Throughput, r.Rate, "it answers later than it gets requests")
+				require.Less(t, r.Throughput, r.Rate, "the target responds more slowly than requests arrive")
 			},
 		},
 		{
@@ -143,7 +143,7 @@ func troubles() []truth {
 				require.EqualValues(t, 3, r.Latency.Count, "an interrupted request has no response time")
 				for _, l := range r.Thresholds {
 					if l.Name == "error_rate" {
-						require.Equal(t, "100%", l.Seen, "3 of the 3 that ended by themselves")
+						require.Equal(t, "100%", l.Seen, "all 3 requests that were not interrupted have failed")
 					}
 				}
 			},
@@ -168,8 +168,8 @@ func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 			job := jobFile(t, fmt.Sprintf(
 				"name: truth\ntarget: %s\nthresholds: {send_lag_p99: 1h, require: [%s]}\n%s\n",
 				server.URL, c.require, c.job))
-			single := filepath.Join(folder, "samples.csv")
-			code, said, problems := windtunnel(t, "run", job, "--out", out, "--csv", table, "--samples", single)
+			samplesFile := filepath.Join(folder, "samples.csv")
+			code, said, problems := windtunnel(t, "run", job, "--out", out, "--csv", table, "--samples", samplesFile)
 			require.Equal(t, c.code, code, "%s%s", said, problems)
 			server.Close() // waits for the last responses
 			r := readResults(t, out)
@@ -196,7 +196,7 @@ func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 			}
 			agreesWithTable(t, r, table)
 			explains(t, r, server)
-			agreesWithSamples(t, r, single)
+			agreesWithSamples(t, r, samplesFile)
 			if c.also != nil {
 				c.also(t, r)
 			}
@@ -219,6 +219,7 @@ func explains(t *testing.T, r *results.Document, server *witness) {
 	for _, p := range r.Phases {
 		sum += float64(p.Count) * *p.Mean
 	}
+	// Service is the response time from the moment of sending, and Latency from the planned time of a request.
 	require.InEpsilon(t, float64(r.Service.Count)**r.Service.Mean, sum, 0.001)
 	require.Equal(t, r.Latency.Count, r.Phases["first_byte"].Count)
 	require.LessOrEqual(t, r.Phases["connect"].Count, r.Connections)

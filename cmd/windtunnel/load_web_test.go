@@ -52,7 +52,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	page := regexp.MustCompile(`jobs/\w+`).FindString(list)
 	require.NotEmpty(t, page, list)
 	first := get(t, site+"/"+page)
-	require.Contains(t, first, ">120<", "without a script, as for curl")
+	require.Contains(t, first, ">120<", "the page has the count without JavaScript, as curl would see it")
 	require.Contains(t, first, ">passed<")
 	require.Contains(t, get(t, site+"/"+page+"/update"), ">passed<")
 	if b, found := browser.Find(); found {
@@ -94,8 +94,8 @@ func TestRunCanBeWatchedInABrowser(t *testing.T) {
 	running := make(chan struct{})
 	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-running }))
 	defer target.Close()
-	seen := sync.OnceFunc(func() { close(running) })
-	defer seen()
+	unblock := sync.OnceFunc(func() { close(running) })
+	defer unblock()
 	job := strings.NewReplacer("builtin", target.URL, "timeout: 20s", "timeout: 5m").Replace(shortJob)
 	run := start(t, "run", jobFile(t, job), "--web", "127.0.0.1:0")
 	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.said)[1]
@@ -107,7 +107,7 @@ func TestRunCanBeWatchedInABrowser(t *testing.T) {
 		return content
 	}
 	until(">running<")
-	seen() // the target now responds to the requests, and the job can end
+	unblock() // the target now responds to the requests, and the job can end
 	require.Contains(t, until(">passed<"), ">120<")
 	require.NoError(t, run.Wait())
 }

@@ -89,6 +89,7 @@ func checkFlags(t *testing.T, job, recipe, flags string) {
 	t.Helper()
 	commit := strings.Repeat("ab", 20)
 	flags = strings.NewReplacer("$SHARD", "2/4", "$GITHUB_RUN_ID", "7").Replace(flags)
+	// NIGHT is the duration of the nightly search.
 	text := strings.NewReplacer(
 		"$(SIM_FLAGS)", flags, "$(COMMIT)", commit, "$(SEEDS)", "20000", "$(NIGHT)", "5h",
 	).Replace(recipe)

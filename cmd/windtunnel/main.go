@@ -122,6 +122,8 @@ func (commands) Help() string {
 }
 
 func main() {
+	// Each of these two calls does not return if windtunnel has started this process as a helper: to run the --setup of
+	// a test, or to clean up after its parent.
 	searchcmd.RunSetupIfAsked()
 	leftovers.RunGuardIfAsked()
 	c := console.Standard()
@@ -155,13 +157,13 @@ func execute(c *console.Console, args []string) (code int) {
 			code = exitcode.Crashed
 		}
 	}()
-	without := len(args) == 0
-	if without {
+	noArgs := len(args) == 0
+	if noArgs {
 		args = []string{"--help"}
 	}
 	parsed, code, err := parse(c, args)
 	switch {
-	case without:
+	case noArgs:
 		return exitcode.Usage
 	case err != nil:
 		c.Problem(err)
@@ -170,7 +172,7 @@ func execute(c *console.Console, args []string) (code int) {
 		return code
 	}
 	err = parsed.Run(c, &remote.Process{Console: c}, loadcmd.NewIO(c))
-	if portable.Refused(err) {
+	if portable.Refused(err) { // The command needs Linux.
 		defer searchcmd.SuggestContainer(c)
 	}
 	return c.ExitCode(err)

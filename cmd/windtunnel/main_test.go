@@ -26,7 +26,7 @@ func TestAPanicPrintsItsStackAndHasAnExitCodeOfItsOwn(t *testing.T) {
 	require.Equal(t, exitcode.Crashed, codeOf(func() int {
 		runtime.Goexit()
 		return exitcode.OK
-	}), "a command that was ended by the death of its node")
+	}), "a command whose goroutine exits, as in a crash of its node, counts as crashed")
 }
 
 func TestHelpAndVersionSucceed(t *testing.T) {

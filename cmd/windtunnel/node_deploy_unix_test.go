@@ -27,7 +27,7 @@ func TestSystemdRestartsANodeThatHasCrashed(t *testing.T) {
 			return strings.Fields(string(found[1]))
 		}
 		require.Equal(t, []string{"always"}, setting("Restart"), "a node whose log is closed ends with code 0")
-		require.Equal(t, []string{"0"}, setting("LimitCORE"), "a core file has credentials")
+		require.Equal(t, []string{"0"}, setting("LimitCORE"), "a core dump would contain credentials")
 
 		p := &process{Cmd: command(t, "gate", "--listen", "127.0.0.1:0"), output: newTranscript()}
 		p.Path, p.Args = "/bin/sh", append([]string{"sh", "-c", `ulimit -c 0 && exec "$0" "$@"`}, p.Args...)

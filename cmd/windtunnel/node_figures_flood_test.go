@@ -30,7 +30,7 @@ import (
 // TestFiguresOfAFlood measures how long the jobs of a client take, and how much memory the gate has, while another
 // client submits as many jobs as it can. Each job needs the only worker for a second.
 func TestFiguresOfAFlood(t *testing.T) {
-	need.Full(t)
+	need.Full(t) // The test only measures, so only the full test suite runs it.
 	need.RealTime(t)
 	s, target := startSecureCluster(t), newCountingTarget(t)
 	spec := protocol.JobSpec{

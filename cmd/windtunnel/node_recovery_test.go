@@ -98,7 +98,7 @@ func (r *trial) losesNothing(id string, others uint64) {
 	follow := r.run("follow", id, "--gate", r.nodes["gate"].address, "--out", "results.json")
 	require.Equal(r.t, exitcode.Cancelled, follow.end())
 	result := follow.resultsOf(r.t)
-	require.Zero(r.t, result.Unknown)
+	require.Zero(r.t, result.Unknown) // requests with an unknown outcome
 	require.Equal(r.t, r.target.total(), result.Requests+others)
 }
 

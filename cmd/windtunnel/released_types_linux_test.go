@@ -11,7 +11,7 @@ import (
 
 // The failure file was written by an earlier release, for a test that windtunnel test --types has generated.
 func TestAReleasedFailureOfAGeneratedTestReplays(t *testing.T) {
-	need.CC(t)
+	need.CC(t) // skips the test without a C compiler
 	enterCopyOfTypes(t, "../../testdata/released/80e9fd14/types")
 	code, out := testCommandLine(t, "test", "--replay", "testdata/failures/shelves.TestTypes_Shelf-2ef4.json")
 	require.Equal(t, exitcode.Failed, code, out)

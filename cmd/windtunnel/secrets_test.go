@@ -215,7 +215,7 @@ func (s *leakSearch) load() {
 	for _, failure := range ordinaryFailures {
 		require.Contains(s, s.read("run.out"), failure.cause)
 		require.Contains(s, s.read("run.html"), failure.cause)
-		require.NotContains(s, s.read("run.markdown")+s.read("run.junit"), failure.cause, "they have no bodies")
+		require.NotContains(s, s.read("run.markdown")+s.read("run.junit"), failure.cause, "these formats omit bodies")
 	}
 
 	kept := filepath.Join(s.folder, "kept")

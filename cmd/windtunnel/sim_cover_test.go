@@ -42,7 +42,7 @@ func TestCoverageOfScenariosChangesNoRun(t *testing.T) {
 	covered := search("cancel-during-an-adoption", "--coverprofile", profile)
 	require.Equal(t, search("cancel-during-an-adoption"), covered[:4], "the runs have the same hashes")
 	require.NotContains(t, neverRan(covered[4]), restore)
-	require.Contains(t, neverRan(search("worker-dies", "--cover")[4]), restore, "its gate has no ledger")
+	require.Contains(t, neverRan(search("worker-dies", "--cover")[4]), restore, "this scenario has no ledger")
 
 	page := filepath.Join(t.TempDir(), "cover.html")
 	out, err := exec.Command("go", "tool", "cover", "-html", profile, "-o", page).CombinedOutput()

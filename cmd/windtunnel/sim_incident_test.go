@@ -57,7 +57,7 @@ func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 			code, out, problems := windtunnel(t, search(disturbed, seeds)...)
 			require.Zero(t, code, "without the bug:\n%s%s", out, problems)
 
-			require.NoError(t, os.Remove(disturbed), "a failure file has all that it needs")
+			require.NoError(t, os.Remove(disturbed), "the replay must not need the incident's file")
 			file := regexp.MustCompile(`out/incident-\S+\.json`).FindString(found.output.String())
 			require.Equal(t, exitcode.Failed, f.run("replay", filepath.Join(found.Dir, file)).end())
 		})

@@ -44,13 +44,13 @@ func TestReplayExportsItsTrace(t *testing.T) {
 	require.FileExists(t, at("a,b.log"))
 	history, err := os.ReadFile(at("history.html"))
 	require.NoError(t, err)
-	require.True(t, bytes.Contains(history, []byte(`read after 1 -\u003e push 2`)), "no push that was read")
+	require.True(t, bytes.Contains(history, []byte(`read after 1 -\u003e push 2`)), "no read in the history")
 	kept, err := os.ReadFile(at("t.html"))
 	require.NoError(t, err)
-	require.Equal(t, "an earlier page", string(kept), "what is gone has no page, and takes none away")
+	require.Equal(t, "an earlier page", string(kept), "a replay without a failure must keep the existing page")
 	left, err := os.ReadDir(folder)
 	require.NoError(t, err)
-	require.Len(t, left, 5, "something unfinished is left behind")
+	require.Len(t, left, 5, "a temporary file is left behind")
 }
 
 // A picture is a file that shows a run: the HTML page of --trace, or an export of --export.

@@ -19,7 +19,7 @@ func TestReportThatCannotBeWrittenIsReportedBeforeTheCampaign(t *testing.T) {
 		code, out, problems := windtunnel(t, "sim", "everything", "--seeds", "1", flag, nowhere)
 		require.Equal(t, 2, code)
 		require.Contains(t, problems, nowhere)
-		require.Empty(t, out, "it began")
+		require.Empty(t, out, "the campaign must not begin")
 	}
 }
 
@@ -38,5 +38,5 @@ func TestTheSeedIsDerivedFromACommitHash(t *testing.T) {
 		require.Contains(t, problems, "12 hexadecimal digits")
 	}
 	code, _, _ := windtunnel(t, "sim", "everything", "--seed", "1", "--seed-of", commit)
-	require.Equal(t, 2, code, "two seeds")
+	require.Equal(t, 2, code, "--seed and --seed-of exclude each other")
 }

@@ -21,7 +21,7 @@ func TestACampaignEndsWhenItFindsNothingNew(t *testing.T) {
 	runs := len(lines) - 1
 	var last struct{ Novelty planner.Novelty }
 	require.NoError(t, json.Unmarshal([]byte(lines[runs]), &last))
-	require.Positive(t, last.Novelty.Last)
+	require.Positive(t, last.Novelty.Last) // the number of the last run that has found something new
 	require.GreaterOrEqual(t, runs, 3)
 	require.Less(t, runs, most)
 }

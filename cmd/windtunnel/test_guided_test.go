@@ -79,6 +79,7 @@ func TestGuidedSearchStartsFromTheCorpusOfAMerge(t *testing.T) {
 
 	corpus, err := planner.ReadFolder("merged")
 	require.NoError(t, err)
+	// Keep the entries that have at least two delays, and whose seeds draw no random delays or faults (Quiet).
 	corpus[test] = slices.DeleteFunc(corpus[test], func(e planner.Entry) bool { return !e.Quiet || len(e.Delays) < 2 })
 	require.NoError(t, os.Mkdir("second", 0o700))
 	require.NoError(t, corpus.WriteFolder("second"))
@@ -91,7 +92,7 @@ func TestGuidedSearchWithLongDelaysFindsASleep(t *testing.T) {
 	inGuidedModule(t)
 	out, _ := searchGuided(t, "Sleeps", "--long-delays", "--until-quiet", "15")
 	require.Contains(t, out, "TestSleeps: depends on timing")
-	require.Regexp(t, `\n[123]\d runs of 1 test`, out, "it ends before --seeds")
+	require.Regexp(t, `\n[123]\d runs of 1 test`, out, "--until-quiet ends the search before it has used all --seeds")
 }
 
 // Code coverage must include the code of nodes, although nodes never exit normally: they lose their power, or are

@@ -48,7 +48,7 @@ func TestHoldsFindAShutdownWithinAnOperation(t *testing.T) {
 
 	editJanitor(t, "\t<-terminated\n", "\t_, _ = <-terminated, os.Getenv(\"other addresses\")\n")
 	code, out = testCommandLine(t, "test", "--replay", files[0])
-	require.Equal(t, exitcode.Failed, code, "the file survives a rebuild: %s", out)
+	require.Equal(t, exitcode.Failed, code, "the failure file still replays after a rebuild: %s", out)
 
 	editJanitor(t, "// store hangs", "// The lines move.\n// store hangs")
 	code, out = testCommandLine(t, "verify", files[0], "--no-race", "--seed=1", "--out", t.TempDir())
@@ -58,7 +58,7 @@ func TestHoldsFindAShutdownWithinAnOperation(t *testing.T) {
 	editJanitor(t, "\t\t<-reply\n", "\t\tselect {\n\t\tcase <-reply:\n\t\tcase <-closing:\n\t\t}\n")
 	code, out = testCommandLine(t, "verify", files[0], "--no-race", "--seed=1", "--rarer=1", "--json")
 	require.Zero(t, code, out)
-	require.Regexp(t, `"places": ?\[\s*"janitor.go:[\d-]+"`, out, "it has aimed at the held line")
+	require.Regexp(t, `"places": ?\[\s*"janitor.go:[\d-]+"`, out, "verify aims its runs at the held line")
 }
 
 // Holds of limited length do not fail a correct test, and the counts of holds for each source line add up over
@@ -70,7 +70,7 @@ func TestHoldsKeepTheirBoundAndTheCorpusKeepsTheirCounts(t *testing.T) {
 		code, out := searchHolds(t, "TestLease", "--seeds=20", "--out=night")
 		require.Zero(t, code, out)
 		require.Regexp(t, `reached .*a goroutine is held for 100 ms`, out)
-		places, err := planner.ReadPlaces("night")
+		places, err := planner.ReadPlaces("night") // the numbers of holds, by test, source line and kind of fault
 		require.NoError(t, err)
 		for _, byKind := range places["example.com/holds.TestLease"] {
 			sum += byKind["partition"]

@@ -35,7 +35,7 @@ func TestAssertionsOfProgramsAreJudged(t *testing.T) {
 	} {
 		require.Regexp(t, text, out)
 	}
-	require.NotContains(t, out, "sim/assert/assert.go", "a report is no point of the schedule")
+	require.NotContains(t, out, "sim/assert/assert.go", "reporting an assertion is not a scheduling point")
 
 	files, err := filepath.Glob("testdata/failures/*TestOurs*.json")
 	require.NoError(t, err)

@@ -37,7 +37,7 @@ func readDifferences(t *testing.T) (all []difference) {
 		require.Regexp(t, `^ +\S`, entry[len(entry)-1], "a difference needs its cause")
 		require.Contains(t, []string{"fails", "real", "races", "slow", "long"}, fields[0])
 		if fields[0] == "long" {
-			fields[0] = need.AtFull("slow", "")
+			fields[0] = need.AtFull("slow", "") // "" in the full suite, and otherwise "slow"
 		}
 		all = append(all, difference{fields[0], fields[1], regexp.MustCompile("^(" + fields[2] + ")$")})
 	}
@@ -70,8 +70,8 @@ func searchLibrary(t *testing.T, expected []difference, seeds, pkg string) (test
 	code, out := testCommandLine(t, "test", pkg, "--short", "--skip", strings.Join(slow, "|"), "--seed", "1",
 		"--seeds", seeds, "--for", "5h", "--shrink", "0", "--out", t.TempDir(), "--json")
 	// A test without a verdict gets the outcome "fails", which the caller compares with the expected differences.
-	doubts := strings.Count(out, "the search has no verdict")
-	require.True(t, code <= 1 || doubts > 0, out)
+	noVerdicts := strings.Count(out, "the search has no verdict")
+	require.True(t, code <= 1 || noVerdicts > 0, out)
 	for line := range strings.Lines(out) {
 		var parsed struct {
 			Type string
@@ -81,7 +81,7 @@ func searchLibrary(t *testing.T, expected []difference, seeds, pkg string) (test
 			tests = append(tests, parsed.Searchable)
 		}
 	}
-	require.Equal(t, doubts, strings.Count(out, `"type":"problem"`), out)
+	require.Equal(t, noVerdicts, strings.Count(out, `"type":"problem"`), out)
 	require.NotContains(t, out, "internal error")
 	return tests, out
 }
@@ -96,8 +96,8 @@ func checkLibrary(t *testing.T, seeds string, packages ...string) {
 		require.True(t, slices.ContainsFunc(tests, func(s search.Searchable) bool { return s.Runs > 0 }), out)
 		for _, test := range tests {
 			got, want := outcomeOf(test), ""
-			names := func(d difference) bool { return d.pkg == pkg && d.tests.MatchString(test.Test) }
-			if at := slices.IndexFunc(expected, names); at >= 0 {
+			coversTest := func(d difference) bool { return d.pkg == pkg && d.tests.MatchString(test.Test) }
+			if at := slices.IndexFunc(expected, coversTest); at >= 0 {
 				want = expected[at].outcome
 			}
 			if got != want && test.Status != search.WasSkipped && (got != "" || want != "races") {

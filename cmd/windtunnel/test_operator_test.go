@@ -42,7 +42,7 @@ func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
 	require.NoError(t, err)
 	failedAt, err := time.ParseDuration(file.Failure.At)
 	require.NoError(t, err)
-	require.Less(t, failedAt, 10*time.Second, "the run ends before the time of its clients")
+	require.Less(t, failedAt, 10*time.Second, "the run ends before the workload's time is up")
 	_, faults, _ := strings.Cut(out, "what goes wrong on its machines:")
 	require.Equal(t, 1, strings.Count(faults, "the operator performs"), out)
 	require.Regexp(t, `a after \S+: the operator performs "snapshot"`, faults)

@@ -43,7 +43,7 @@ func TestBrokenSubtestDoesNotStopTheOthers(t *testing.T) {
 	accepted := "format: 1\naccepted:\n  " + filepath.Base(file) + ": harmless\n"
 	require.NoError(t, os.WriteFile("testdata/failures/accepted.yaml", []byte(accepted), 0o600))
 	out = search(exitcode.OK, "--run", "Broken", "--skip", "TestBroken/crashes")
-	require.Contains(t, out, "accepted: harmless", "the file of a subtest stands for its suite")
+	require.Contains(t, out, "accepted: harmless", "accepting a subtest's failure also accepts it in the suite")
 }
 
 func TestSubtestsThatInteractAreJudgedTogether(t *testing.T) {

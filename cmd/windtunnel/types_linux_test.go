@@ -178,7 +178,7 @@ func TestAFindingOfATypeIsReplayedAcceptedAndVerified(t *testing.T) {
 	require.NoError(t, err)
 	plain, err := filepath.Glob("testdata/failures/*_test.go")
 	require.NoError(t, err)
-	require.Equal(t, []int{3, 3}, []int{len(files), len(plain)}, "one of each for a cause")
+	require.Equal(t, []int{3, 3}, []int{len(files), len(plain)}, "each bug has one failure file and one plain test")
 	accepted, race := "format: 1\naccepted:\n", ""
 	for _, file := range files {
 		code, out := testCommandLine(t, "replay", file)

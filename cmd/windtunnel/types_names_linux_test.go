@@ -102,7 +102,7 @@ func TestNoNameOrCommentMakesAPlantedBugPass(t *testing.T) {
 	planted, err := os.ReadFile("testdata/ops/planted.go")
 	require.NoError(t, err)
 	need.Landlock(t)
-	for seed := range uint64(need.AtFull(1, 8)) {
+	for seed := range uint64(need.AtFull(1, 8)) { // 8 seeds in the full test suite, and otherwise 1
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w, want := suggestive, "FAIL"
 			if seed%2 == 1 {

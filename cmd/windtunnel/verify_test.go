@@ -127,7 +127,7 @@ func TestVerifyAimsAtTheCodeOfARareFailure(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	found, err := explore.ReadFile(onlyFailure(t, "testdata/failures"))
 	require.NoError(t, err)
-	require.Greater(t, settings.Read(found.Config).Rate.Failed, 1, "the rate does not rest on the first failure")
+	require.Greater(t, settings.Read(found.Config).Rate.Failed, 1, "the rate is measured over several failures")
 	rare := found
 	rare.Config = settings.Config{Rate: settings.Rate{Failed: 1, Runs: 50}}.AddTo(found.Config)
 	file, err := rare.Write(t.TempDir())
@@ -182,7 +182,7 @@ func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
 	})
 	code, out = r.run("test", "--run", "TestCounter/Next;Next", "--seeds", "2", "--for", "1h", "--out", found)
 	require.Equal(t, exitcode.OK, code, out)
-	require.Contains(t, out, "2 runs of 1 test", "a program is no missing subtest")
+	require.Contains(t, out, "2 runs of 1 test", "a program in --run must not be taken for a missing subtest")
 }
 
 func TestVerifyJudgesEditsOfASimulation(t *testing.T) {

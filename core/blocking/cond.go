@@ -23,8 +23,8 @@ type Cond struct {
 	env    core.Env
 	locker sync.Locker
 
-	mu      leaf.Guard
-	chosen  leaf.Edge // a happens-before edge from a Signal to a waiter that it chooses just as the waiter gives up
+	mu      leaf.Guard // a mutex whose locking the race detector does not count as synchronization
+	chosen  leaf.Edge  // a happens-before edge from a Signal to a waiter that it chooses just as the waiter gives up
 	waiting []core.Signal
 }
 
@@ -79,6 +79,6 @@ func (c *Cond) wake(n int) {
 	c.waiting = slices.Delete(c.waiting, 0, n)
 	c.mu.Unlock()
 	for _, signal := range woken {
-		leaf.Notify(signal)
+		leaf.Notify(signal) // signal.Notify, hidden from the race detector
 	}
 }

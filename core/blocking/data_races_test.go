@@ -36,7 +36,7 @@ func rwLocks() counterparts {
 		Unlock()
 		RUnlock()
 	}
-	of := func(l tryLocker) operations {
+	callsOf := func(l tryLocker) operations {
 		return operations{'W': func() { l.TryLock() }, 'R': func() { l.TryRLock() }, 'w': l.Unlock, 'r': l.RUnlock}
 	}
 	return counterparts{
@@ -55,8 +55,8 @@ func rwLocks() counterparts {
 			}
 			return true
 		},
-		ours:   func(env core.Env) operations { return of(blocking.NewRWLock(env)) },
-		theirs: func() operations { return of(new(sync.RWMutex)) },
+		ours:   func(env core.Env) operations { return callsOf(blocking.NewRWLock(env)) },
+		theirs: func() operations { return callsOf(new(sync.RWMutex)) },
 	}
 }
 
@@ -204,9 +204,9 @@ func TestTypesOrderTasksAsTheirCounterpartsDo(t *testing.T) {
 				for writer := range len(calls) - 1 {
 					races := func(value func(core.Env) operations) bool {
 						return hasRace(t, writer, len(calls)-1, func(env core.Env) (tasks []func()) {
-							of := value(env)
+							byLetter := value(env)
 							for _, call := range calls {
-								tasks = append(tasks, of[call])
+								tasks = append(tasks, byLetter[call])
 							}
 							return tasks
 						})

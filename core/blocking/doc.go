@@ -48,5 +48,6 @@
 // Misuse panics, as with package sync: unlocking a lock that is not held, a count below zero. The panic ends the
 // task's node.
 //
-// An exhaustive search with Reduce does not see accesses to these types; try all orders instead.
+// An exhaustive search that skips equivalent schedules (explore.Exhaustive.Reduce) does not see accesses to these
+// types; try all orders instead.
 package blocking

@@ -153,6 +153,6 @@ func TestCloseWakesAllWaitersInEveryOrder(t *testing.T) {
 		item, ok, err := full.TryTake()
 		require.NoError(r, err)
 		require.True(r, ok)
-		require.Equal(r, 1, item, "what was in it is still to be had")
+		require.Equal(r, 1, item, "a closed queue still returns its remaining items")
 	})
 }

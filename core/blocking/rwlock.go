@@ -13,6 +13,7 @@ import (
 type RWLock struct {
 	env core.Env
 
+	// a mutex that tells the race detector only about the two edges below
 	mu      leaf.Guard
 	written leaf.Edge // happens-before edge for the race detector, released by Unlock
 	read    leaf.Edge // likewise, released by RUnlock

@@ -39,13 +39,14 @@ func TestSelectPerformsOnlyTheFirstReadyCase(t *testing.T) {
 		require.Equal(r, -1, i)
 		require.ErrorIs(r, err, context.DeadlineExceeded)
 		i, err = blocking.Select(soon, env, several.Putting("c"))
-		require.Equal(r, 0, i, "what is possible wins over an ended context")
+		require.Equal(r, 0, i, "a ready case takes precedence over an ended context")
 		require.NoError(r, err)
 	})
 }
 
 // Two queues get an item at the same time. If the task in Select already waits, it is notified of both and takes the
-// first. It must then wake the other task, which waits only for the second queue.
+// first. It must then wake the other task, which waits only for the second queue. everyOrder runs the test with every
+// order of its tasks.
 func TestWokenTaskThatTakesSomethingElsePassesItOn(t *testing.T) {
 	everyOrder(t, func(r require.TestingT, env core.Env) {
 		first, second := blocking.NewQueue[int](env, 1), blocking.NewQueue[int](env, 1)

@@ -12,8 +12,8 @@ import (
 type WaitGroup struct {
 	env core.Env
 
-	mu    leaf.Guard
-	done  leaf.Edge // a happens-before edge for the race detector, from each decrease of count to Wait
+	mu    leaf.Guard // a mutex that also reports to the race detector
+	done  leaf.Edge  // a happens-before edge for the race detector, from each decrease of count to Wait
 	count int
 	zero  *core.Latch // opens when the count becomes zero; nil while it is zero
 }

@@ -153,7 +153,7 @@ func onceProgram(r require.TestingT, env core.Env) {
 				env.Yield("in the middle")
 				finished.Add(1)
 			})
-			assert.EqualValues(r, 1, finished.Load(), "returned before it was done")
+			assert.EqualValues(r, 1, finished.Load(), "Do has returned before its function has finished")
 			return err
 		})
 	}
@@ -182,6 +182,6 @@ func TestWaitingForOnceEndsWithTheContext(t *testing.T) {
 		require.ErrorIs(r, once.Do(ended, nil), context.Canceled)
 		let.Open()
 		require.NoError(r, group.Wait())
-		require.NoError(r, once.Do(ended, nil), "what is done wins over an ended context")
+		require.NoError(r, once.Do(ended, nil), "a finished Once ignores a cancelled context")
 	})
 }

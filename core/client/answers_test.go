@@ -31,7 +31,7 @@ func gateAnswers() []gateAnswer {
 		all = append(all, gateAnswer{code.Error(), func(r rpc.Responder) { r.Fail(rpc.Errorf(code, "as told")) }})
 	}
 	return append(all, gateAnswer{"another program's code", func(r rpc.Responder) {
-		r.Fail(rpc.Errorf(rpc.FirstOwn, "as told"))
+		r.Fail(rpc.Errorf(rpc.FirstOwn, "as told")) // the first code that is reserved for applications
 	}})
 }
 

@@ -94,7 +94,7 @@ func (b *Books) gap(from, to uint64) {
 
 // window stores the counts of a window, unless it was folded or its stored revision is at least as new.
 func (b *Books) window(w protocol.WindowCounts) {
-	if w.K <= b.through || w.Revision <= b.windows[w.K].Revision {
+	if w.K <= b.through || w.Revision <= b.windows[w.K].Revision { // K is the number of the window
 		return
 	}
 	b.windows[w.K] = w

@@ -11,6 +11,8 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
+// take adds a push to the totals, and Windowed returns the sum of all windows. windowOf(k, revision) is window k with
+// 100*k + revision requests.
 func TestAGreaterRevisionReplacesASmallerOne(t *testing.T) {
 	b := newTotals(64, 1)
 	b.take(&protocol.Push{Windows: []stats.Window{windowOf(1, 2), windowOf(2, 1)}})
@@ -36,7 +38,7 @@ func TestResultsAreReplacedByGreaterRevisions(t *testing.T) {
 	}
 	require.Equal(t, uint64(3), b.Final.Revision)
 	require.Equal(t, uint64(3), b.Result["wf"].Revision)
-	require.Equal(t, uint64(2), b.Status.Version, "a status is as of its push")
+	require.Equal(t, uint64(2), b.Status.Version, "the latest status wins, whatever its version")
 }
 
 // When there are more windows than the bound, the oldest are removed ("folded"), and only the sum of their counts is

@@ -59,7 +59,7 @@ func New(env core.Env, config Config) (*Client, error) {
 		config.Queue = minQueue
 	}
 	if env.Rare("client/impatient") {
-		config.Silence = minSilence
+		config.Silence = minSilence // a session resubscribes after this time without a push
 	}
 	endpoint, err := env.Listen("tcp", config.Listen)
 	if err != nil {
@@ -77,7 +77,7 @@ func New(env core.Env, config Config) (*Client, error) {
 		},
 	}
 	c.ctx, c.stop = env.WithCancel(context.Background())
-	c.rules = newRules(c)
+	c.rules = newRules(c) // the invariants that simulations check; nil in production
 	rpc.HandleInline(node, protocol.MethodPush, c.push)
 	return c, nil
 }
@@ -108,6 +108,7 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 	var tried tries
 	err := c.retries.Call(ctx, c.env, func(ctx context.Context) (err error) {
 		gate := c.gates.Current()
+		// Preload sends a large specification ahead of the request, in pieces.
 		ctx, cancel, err := c.node.Preload(ctx, gate, core.High, &submit.Spec)
 		defer cancel()
 		if err == nil {
@@ -115,7 +116,7 @@ func (c *Client) Submit(ctx context.Context, key string, spec protocol.JobSpec) 
 			err = seekLeader(ctx, c, core.High, protocol.MethodSubmit, &submit, &submitted, err)
 		}
 		tried.add(err)
-		c.gates.Called(gate, err)
+		c.gates.Called(gate, err) // moves on to the next gate if this gate is silent or a standby
 		if refused.add(err) == c.gates.Len() {
 			giveUp() // the certificate check has failed with every gate, so a retry cannot help
 		}

@@ -15,6 +15,7 @@ import (
 // StatusWithIncident is like Status, but adds the job's incident record, which lists the outages during the job. The
 // gate also responds while it cannot write its ledger, so a restart may undo what this status says.
 func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.JobStatus, error) {
+	// Interim also asks for the job's running totals, even from a standby gate.
 	request := &protocol.StatusRequest{Job: job, Incident: true, Interim: measured.WantsInterim(ctx)}
 	status, err := call[protocol.JobStatus](ctx, c, protocol.MethodStatus, request)
 	if err == nil && status.StandsBy != "" { // a standby has responded, with nothing but interim totals

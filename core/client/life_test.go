@@ -18,8 +18,9 @@ import (
 )
 
 // In these tests, play runs its first function as a fake gate, and its second as the user of the client s.at. s.lost is
-// the number of cancellations that get no response, and s.after has the push number after which each subscription
-// began.
+// the number of cancellations that get no response, s.after has the push number after which each subscription began,
+// and s.last is the number of the last push that the gate reports. status, window and ending make a push with the given
+// number, and s.push sends pushes and returns the number up to which the client has confirmed them.
 func TestACancellationIsRepeatedUntilTheGateResponds(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(*stage) {}, func(s *stage, env core.Env) {
@@ -38,7 +39,7 @@ func TestACancellationIsRepeatedUntilTheGateResponds(t *testing.T) {
 			s.forgot = true
 			_, err = s.at.Cancel(env.Context(), "j", "")
 			require.ErrorIs(r, err, rpc.NotFound)
-			require.Len(r, s.cancels, 5, "a refusal is an answer")
+			require.Len(r, s.cancels, 5, "a refused cancellation is not repeated")
 		})
 	})
 }
@@ -66,7 +67,7 @@ func TestAttachStartsAfterTheGivenPush(t *testing.T) {
 		var handed []uint64
 		play(r, func(s *stage) {
 			require.Equal(r, []uint64{4}, s.after)
-			require.Equal(r, uint64(4), s.push(status(3), status(4)), "known")
+			require.Equal(r, uint64(4), s.push(status(3), status(4)), "these pushes are already known")
 			gap := protocol.Push{Job: "j", Number: 6, Gap: &protocol.Gap{From: 4, To: 6}}
 			require.Equal(r, uint64(7), s.push(gap, window(7)))
 			require.Equal(r, uint64(9), s.push(status(8), ending(9)))
@@ -81,7 +82,7 @@ func TestAttachStartsAfterTheGivenPush(t *testing.T) {
 			_, err = session.Wait(env.Context())
 			require.NoError(r, err)
 			_ = env.Sleep(env.Context(), time.Second)
-			accounting := session.Books()
+			accounting := session.Books() // the session's account of the pushes that it has received
 			require.Equal(r, uint64(5), accounting.From)
 			require.Equal(r, []protocol.Gap{{From: 5, To: 6}}, accounting.Gaps)
 			require.Equal(r, windowCounts(7), accounting.Windowed())
@@ -157,7 +158,7 @@ func stopDuringCallback(r *check.Run, within, takes time.Duration) (handed int, 
 			require.NoError(r, err)
 			_, waited = session.Wait(context.Background())
 			_, err = at.Attach("other", 0).Wait(context.Background())
-			require.ErrorIs(r, err, ErrStopped, "nothing is begun any more")
+			require.ErrorIs(r, err, ErrStopped, "a stopped client opens no new session")
 		})
 		require.NoError(r, at.Run())
 	})
@@ -192,7 +193,7 @@ func TestQueuedPushesAreDeliveredBeforeAClientStops(t *testing.T) {
 func TestAClientStopsWithinItsBound(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		handed, waited := stopDuringCallback(r, 7*time.Second, 5*time.Second)
-		require.Equal(r, 2, handed, "the one that was under way may end")
+		require.Equal(r, 2, handed, "the callback in progress may finish")
 		require.ErrorIs(r, waited, ErrStopped)
 		handed, _ = stopDuringCallback(r, 0, 5*time.Second)
 		require.LessOrEqual(r, handed, 1)
@@ -272,7 +273,7 @@ func TestFollowWithSubscribesBeforeTheFirstPush(t *testing.T) {
 			job := protocol.Submitted{Job: "j", GateBoot: s.boot}
 			session := s.at.FollowWith(job, func(opened *Session) {
 				_ = env.Sleep(env.Context(), 3*time.Second)
-				require.Empty(r, s.after, "the gate is not asked for pushes until begin returns")
+				require.Empty(r, s.after, "the gate is not asked for pushes until this callback returns")
 				_, err := opened.Subscribe("one", Callbacks{Status: func(j protocol.JobStatus) {
 					versions = append(versions, j.Version)
 				}})
@@ -280,7 +281,7 @@ func TestFollowWithSubscribesBeforeTheFirstPush(t *testing.T) {
 			})
 			var again *Session
 			s.at.FollowWith(job, func(opened *Session) { again = opened })
-			require.Same(r, session, again, "begin also gets a session that is open")
+			require.Same(r, session, again, "the callback also gets a session that is already open")
 			_ = env.Sleep(env.Context(), 10*time.Second)
 		})
 		require.Equal(r, []uint64{1}, versions)

@@ -41,7 +41,7 @@ func TestAClientThatStopsLogsWhatItWaitsForAndItsCounters(t *testing.T) {
 		s.push(window(4), window(6), window(7))
 		s.client.Stop()
 		s.sleep(5 * time.Second)
-		require.Empty(s.run, s.client.Tasks(), "it ends with its last callback")
+		require.Empty(s.run, s.client.Tasks(), "the client ends when its last callback has returned")
 		require.NoError(s.run, s.seen.Logged(
 			"INFO leaving waits for=1 subscriptions' callbacks",
 			"ERROR callback panicked subscription=one job=j reason=as told stack=goroutine",
@@ -92,10 +92,10 @@ func TestHowOftenASessionSubscribes(t *testing.T) {
 		return len(s.after) - before
 	}
 	playExact(t, func(s *stage) {
-		require.Equal(s.run, 12, in(s, time.Minute), "after each silence")
+		require.Equal(s.run, 12, in(s, time.Minute), "the session subscribes after each 5 s of silence")
 		for n := range uint64(10) {
 			s.push(status(n + 1))
-			require.Zero(s.run, in(s, 3*time.Second), "not while pushes arrive")
+			require.Zero(s.run, in(s, 3*time.Second), "no subscription while pushes arrive")
 		}
 		s.push(ending(11))
 		s.sleep(6 * time.Second)
@@ -157,7 +157,7 @@ func TestAClosedSessionLeavesNothingBehind(t *testing.T) {
 func TestASessionWarnsOfARestoredGateAndSubscribesAtOnce(t *testing.T) {
 	playExact(t, func(s *stage) {
 		s.push(status(1), status(2))
-		s.last = 1
+		s.last = 1 // the gate now reports push 1 as its latest
 		s.sleep(6 * time.Second)
 		require.Equal(s.run, []uint64{0, 2, 1}, s.after)
 		require.NoError(s.run, s.seen.Logged("WARN the gate has an earlier state of the job than it had reported"))
@@ -268,6 +268,8 @@ func TestResultSoFarHasRequestsEndedWorkflowsAndWhatIsLacking(t *testing.T) {
 	result := s.ResultSoFar()
 	require.EqualValues(t, 6, result.Requests.Counts.OK)
 	require.EqualValues(t, 6, result.Requests.Measures.Latency.Count())
+	// result.Books compares the plan with what was counted, and its Share is the part of the requests on which the
+	// quantiles are based. s.Books is the accumulated content of the session's pushes.
 	require.Equal(t, stats.Line{Planned: 100, Applied: stats.Counts{OK: 3}, Unknown: 97, Open: 1}, result.Books.Sum)
 	require.Equal(t, stats.Coverage{Samples: 3, Lacking: 97}, result.Books.Share)
 	require.Equal(t, stats.Causes{{Name: stats.NoCause, Count: 3}}, result.Workflows[0].Causes)
@@ -281,7 +283,7 @@ func TestAWindowThatGrowsByARevisionEvictsEarlierRecentWindows(t *testing.T) {
 	m.take([]stats.Window{{K: 2, Revision: 2, Parts: make([]stats.Part, maxRecentParts)}})
 	require.Len(t, m.recent, 1)
 	m.take([]stats.Window{windowOf(1, 2)})
-	require.Equal(t, windowCounts(1), m.totals()[1].Tally.Counts, "the first revision is summed, and counts alone")
+	require.Equal(t, windowCounts(1), m.totals()[1].Tally.Counts, "a revision of a summed window is ignored")
 }
 
 func TestEachEndOfASessionIsNoted(t *testing.T) {
@@ -293,6 +295,8 @@ func TestEachEndOfASessionIsNoted(t *testing.T) {
 		"the gate is gone": {func(s *stage) {
 			s.world.Partition([]string{"g"}, []string{"c"})
 		}, []int{1, 1, 0}, 45 * time.Second},
+		// How often each fact is noted: GateGone (the gate was silent for too long), Unfollowed (the session has
+		// stopped subscribing) and NotFinished (the gate no longer knows the job).
 		"the job is gone": {func(s *stage) { s.forgot = true }, []int{0, 0, 1}, 5 * time.Second},
 		"it is another's": {func(s *stage) { s.foreign = true }, []int{0, 1, 0}, 5 * time.Second},
 	} {

@@ -133,12 +133,13 @@ func TestGapsForACallbackThatNeverReturnsAreBounded(t *testing.T) {
 	}
 	require.LessOrEqual(t, len(q.pushes), q.bound+maxGaps+1)
 	require.Equal(t, uint64(10_000-2), q.dropped)
-	require.Equal(t, uint64(1), q.pushes[0].Gap.From, "the numbers are all named")
+	require.Equal(t, uint64(1), q.pushes[0].Gap.From, "the first gap begins at the first push")
 }
 
 // Every job pushes a status between its first windows and its last windows, and gaps are not merged across a status.
 func TestGapsAreBoundedAlthoughAStatusStandsBetweenTheOldest(t *testing.T) {
 	q := queue{bound: minQueue}
+	// window and status return a push of that kind with the given number.
 	q.put(window(1))
 	q.put(status(2))
 	for n := uint64(3); n <= 1000; n++ {

@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Session follows one job: it takes every push once and in order, accumulates their content in Books, and passes
-// them on to subscriptions. Its methods are safe for concurrent use.
+// Session follows one job: it takes every push once and in order, accumulates their content in Books (the client's
+// running totals of the job), and passes them on to subscriptions. Its methods are safe for concurrent use.
 type Session struct {
 	client   *Client
 	job      string
@@ -355,6 +355,7 @@ func call[Resp any, P interface {
 		answer, err = rpc.Call[Resp, P](timed, c.node, gate, core.High, method, request)
 		err = seekLeader[Resp, P](timed, c, core.High, method, request, &answer, err)
 		cancel()
+		// Called reports whether it has moved on to the next gate.
 		if !c.gates.Called(gate, err) || ctx.Err() != nil {
 			return answer, err
 		}
@@ -389,6 +390,7 @@ func seekLeader[Resp any, P interface {
 		}
 		standsBy := err
 		*reply, err = rpc.Call[Resp, P](ctx, c.node, c.gates.Current(), class, method, request)
+		// ErrDefinite means that the request certainly was not delivered.
 		if errors.Is(err, core.ErrDefinite) && errors.Is(err, context.DeadlineExceeded) {
 			return standsBy
 		}

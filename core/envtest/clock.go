@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// clockChecks returns the checks of an Env's clocks and of Sleep. "Steady time" is the monotonic time of Env.Now.
+// clockChecks returns the checks of an Env's clocks and of Sleep. "Steady time" is the monotonic time of Env.Now. A
+// check's script returns its nodes, and k.must and k.mustBe are the assertions of a script.
 func clockChecks() []check {
 	return []check{
 		{name: "SteadyTimeNeverFalls", script: monotonicTimeNeverDecreases},

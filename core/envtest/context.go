@@ -34,7 +34,7 @@ func cancelReachesChildren(k *kit) []Node {
 		named := context.WithValue(timed, contextKey{}, "other")
 		standard, cancelStandard := context.WithCancel(named) //simvet:allow the standard child is tested
 		defer cancelStandard()
-		k.must(ours.Value(contextKey{}) == "value", "the value got lost on the way")
+		k.must(ours.Value(contextKey{}) == "value", "the child context lacks the value of its parent")
 		contexts := []context.Context{root, below, ours, timed, standard}
 		for i, ctx := range contexts {
 			k.must(ctx.Err() == nil && context.Cause(ctx) == nil, "context %d ended early: %v", i, ctx.Err())
@@ -81,7 +81,7 @@ func timeoutEnds(k *kit) []Node {
 		}
 		now, cancelNow := env.WithTimeout(background(), 0)
 		defer cancelNow()
-		k.mustBe(now.Err(), context.DeadlineExceeded, "a timeout of nothing")
+		k.mustBe(now.Err(), context.DeadlineExceeded, "a timeout of 0")
 	})
 }
 
@@ -99,7 +99,7 @@ func firstEndCounts(k *kit) []Node {
 		k.mustBe(env.Sleep(background(), 2*timeout), nil, "sleep")
 		k.must(ctx.Err() == context.Canceled, "cancelled, and then its time elapsed: %v", ctx.Err())
 		never, cancelNever := env.WithTimeout(background(), core.Forever)
-		k.must(never.Err() == nil, "for ever was over at once: %v", never.Err())
+		k.must(never.Err() == nil, "a context with the timeout core.Forever ended at once: %v", never.Err())
 		cancelNever()
 		cancelNever()
 		k.mustBe(never.Err(), context.Canceled, "cancelled twice")
@@ -124,6 +124,7 @@ func foreignContextKeepsItsCause(k *kit) []Node {
 }
 
 func stopEndsContext(k *kit) []Node {
+	// w runs the tasks of node b, and signals w.ready when they have started.
 	var w watchedTasks
 	var slept, waited error
 	return []Node{

@@ -38,9 +38,9 @@ func addressInUse(k *kit) []Node {
 func unknownNetwork(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		_, err := env.Listen("pigeon", "127.0.0.1:0")
-		k.must(err != nil, "listens for pigeons")
+		k.must(err != nil, "Listen accepts an unknown network")
 		_, err = env.Listen("tcp", "no address at all")
-		k.must(err != nil, "listens nowhere")
+		k.must(err != nil, "Listen accepts an invalid address")
 	})
 }
 

@@ -28,7 +28,7 @@ func (k *kit) fill(e core.Endpoint, to core.Address) int {
 			return n
 		}
 	}
-	k.must(false, "%d messages of %d bytes went to one who takes none", bulkTries, bulkSize)
+	k.must(false, "%d messages of %d bytes were accepted for a peer that receives none", bulkTries, bulkSize)
 	return 0
 }
 
@@ -80,7 +80,7 @@ func criticalFirst(k *kit) []Node {
 				if m.Class == core.Critical {
 					return
 				}
-				k.must(behind < queued-1, "the critical message stood behind all %d bulk ones", queued)
+				k.must(behind < queued-1, "the critical message has overtaken none of %d bulk messages", queued)
 			}
 		})
 }

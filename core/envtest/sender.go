@@ -30,7 +30,7 @@ func (k *kit) sameName(
 		return Node{Name: name, PeerName: "twin", Body: func(env core.Env) {
 			endpoint := k.listen(env)
 			begin.wait(env)
-			to := k.Via(name, "server", address)
+			to := k.Via(name, "server", address) // the address at which this node reaches the server
 			k.mustBe(endpoint.Send(background(), to, text(name)), nil, "first send")
 			k.receive(endpoint, name)
 			newerReady.wait(env)
@@ -90,7 +90,7 @@ func answerToSender(k *kit) []Node {
 			for range 2 * rounds {
 				from, m, err := e.Recv(background())
 				k.mustBe(err, nil, "recv")
-				k.must(from == "twin", "both call themselves twin, and from is %s", from)
+				k.must(from == "twin", "the sender's name is %s, want twin", from)
 				k.mustBe(e.Send(background(), m.Sender, m), nil, "send to the sender")
 			}
 		},
@@ -121,7 +121,7 @@ func senderSurvivesReconnect(k *kit) []Node {
 			env.Go("server", func() {
 				for {
 					sender := k.receive(e, "after the cut") // repeated until it gets a response
-					k.must(sender == earlier, "after a reconnect the sender %s is %s", earlier, sender)
+					k.must(sender == earlier, "a reconnect has changed the sender from %s to %s", earlier, sender)
 					_ = e.Send(background(), sender, text("after the cut"))
 				}
 			})

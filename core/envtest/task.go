@@ -46,7 +46,7 @@ func lockExcludes(k *kit) []Node {
 			})
 		}
 		k.mustBe(group.Wait(), nil, "group")
-		k.must(total == rounds*len(names), "%d rounds are %d", rounds*len(names), total)
+		k.must(total == rounds*len(names), "%d increments give a total of %d", rounds*len(names), total)
 	})
 }
 
@@ -114,7 +114,7 @@ func rareIsOneAnswer(k *kit) []Node {
 	var queried sharedLatch
 	compare := func(env core.Env, who string) {
 		again := query(env)
-		k.must(slices.Equal(first, again), "%s is answered %v, after %v", who, again, first)
+		k.must(slices.Equal(first, again), "%s gets %v, but the first calls got %v", who, again, first)
 	}
 	return []Node{
 		{Name: "a", Body: func(env core.Env) {
@@ -225,7 +225,7 @@ func crashedTasksHaveNoEffect(k *kit) []Node {
 			w.ready.wait(env)
 			k.Crash(env, "b")
 			k.must(unwound.Load() == w.all, "%d of %d deferred calls ran", unwound.Load(), w.all)
-			k.must(visible.Load() == 0, "%d calls of a dead node came back", visible.Load())
+			k.must(visible.Load() == 0, "%d calls of a crashed node returned", visible.Load())
 		}},
 		{Name: "b", Body: func(env core.Env) {
 			endpoint := k.listen(env)
@@ -241,7 +241,7 @@ func crashedTasksHaveNoEffect(k *kit) []Node {
 				calls[name] = func() {
 					defer func() {
 						unwound.Add(1)
-						k.must(recover() == nil, "recover saw a death") //simvet:allow is tested
+						k.must(recover() == nil, "recover saw the node's crash") //simvet:allow is tested
 						call()
 						visible.Add(1)
 					}()

@@ -17,7 +17,7 @@ func volumeChecks() []check {
 
 // party is one of two nodes that send each other numbered messages at the same time, each to the other's address.
 type party struct {
-	*kit
+	*kit     // the helpers that the scripts of all checks share
 	env      core.Env
 	endpoint core.Endpoint
 	peer     core.Address
@@ -41,6 +41,7 @@ func (k *kit) exchange(each int, before func(p *party, n int), after func(p *par
 			addresses[i] = endpoint.Addr()
 			listening[i].open()
 			listening[1-i].wait(env)
+			// Via returns the address at which one node reaches another.
 			p := &party{
 				kit: k, env: env, endpoint: endpoint, peer: k.Via(name, names[1-i], addresses[1-i]),
 				each: each, pause: each / 10, answered: env.NewSignal(),

@@ -17,6 +17,7 @@ type Accepted struct {
 
 // AppendText implements core.Event.
 func (f Accepted) AppendText(b []byte) []byte {
+	// line appends to a fact's text without allocating. Its method s appends strings.
 	return line(b).s("accepted ", f.Job, " for key ", f.Key).textIf(f.Known, ", known")
 }
 

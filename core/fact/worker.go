@@ -16,6 +16,7 @@ type Assigned struct {
 
 // AppendText implements core.Event.
 func (f Assigned) AppendText(b []byte) []byte {
+	// The type line builds a fact's text without allocating. Its method s appends strings.
 	return line(b).s("assigned ").stream(f.Stream).s(" to ", f.Worker)
 }
 

@@ -28,7 +28,7 @@ func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 	d, known, err := t.accept(in, spec, ownerOf(r.Peer()))
 	if err != nil {
 		t.counters.submitsRefused.Add(1)
-		if d == nil || t.writer == nil {
+		if d == nil || t.writer == nil { // t.writer writes to the ledger; it is nil without a ledger
 			r.Fail(err)
 		} else {
 			// Refuse only once the existing job with this idempotency key is stored in the ledger.
@@ -99,7 +99,7 @@ func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, client string)
 	if err := t.checkBudget(&rights, spec); err != nil {
 		return nil, false, err
 	}
-	if err := t.checkShare(rights.Group); err != nil {
+	if err := t.checkShare(rights.Group); err != nil { // the group's share of the gate's jobs and memory
 		return nil, false, err
 	}
 	plan := &job.Plan{
@@ -141,6 +141,7 @@ func (t *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 		return nil
 	}
 	now := t.env.Now()
+	// A datacenter is expected if it was registered at the previous gate, and is about to register here.
 	if datacenter := t.members.expected(now); datacenter != "" {
 		return &rpc.RemoteError{
 			Code: rpc.Busy, Detail: "datacenter " + datacenter + " has not registered yet since this gate leads",

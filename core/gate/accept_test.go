@@ -30,7 +30,7 @@ func TestASubmissionIsCompletedWithTheGatesDefaults(t *testing.T) {
 	require.Equal(t, 3*time.Second+g.config.DeadlineSlack, got.Deadline)
 	require.Equal(t, g.config.ResultWait, got.ResultWait)
 	require.Equal(t, g.config.Windows, got.Windows)
-	require.Equal(t, g.config.Stuck, got.Stuck)
+	require.Equal(t, g.config.Stuck, got.Stuck) // how long a job may make no progress
 	own := goodJob()
 	own.Deadline, own.ResultWait, own.Stuck = time.Minute, time.Second, time.Minute
 	own.Windows = stats.DefaultConfig()

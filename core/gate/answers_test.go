@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// contested is a ledger whose lease another gate may have.
+// contested is a ledger whose lease another gate may have. The embedded leased grants the lease until lost is set.
 type contested struct {
 	leased
 	other bool // another gate has the lease
@@ -79,7 +79,7 @@ var gateStates = []gateState{
 		s.causeCommit() // the gate still has the lease, and claims the ledger again in a moment
 	}},
 	{name: "ledger is full", enter: func(s *stage, _ *contested, disk *memory.Disk) {
-		disk.Faults.Full = 1000
+		disk.Faults.Full = 1000 // 1000 of 1000 writes find the disk full
 		s.causeCommit()
 	}},
 }
@@ -342,7 +342,7 @@ func (state *gateState) answerTo(t *testing.T, request gateRequest, job string) 
 			ids := map[string]string{"unknown": "j"}
 			if !state.never {
 				ids["ended"] = s.submit("ended", func(*protocol.JobSpec) {}).Job
-				s.end(ids["ended"], "wf")
+				s.end(ids["ended"], "wf") // reports the workflow wf as completed
 				ids["running"] = s.submit("running", func(*protocol.JobSpec) {}).Job
 			}
 			if state.enter != nil {
@@ -363,7 +363,7 @@ func (s *stage) answerTo(method string, request wire.Message) string {
 		request.Term = s.term
 	}
 	before, marks := s.program.term.Load().taken(), len(s.marks)
-	_, err := call[protocol.Taken](s, method, request)
+	_, err := call[protocol.Taken](s, method, request) // Taken is a response without content
 	var refusal *rpc.RemoteError
 	switch {
 	case errors.As(err, &refusal):

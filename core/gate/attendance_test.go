@@ -43,7 +43,7 @@ func TestAJobThatNoClientFollowsIsCancelled(t *testing.T) {
 			s.sleep(time.Second)
 			s.deaf = true // the client stops responding to pushes
 			s.sleep(15 * time.Second)
-			require.Equal(r, protocol.JobRunning, s.status(job).State, "it was followed until then")
+			require.Equal(r, protocol.JobRunning, s.status(job).State, "the client has been silent for less than 20 s")
 			s.sleep(8 * time.Second)
 			require.Equal(r, protocol.JobCompleting, s.status(job).State)
 			require.Equal(r, "cancelled: no client has followed it for 20s", s.status(job).Message)

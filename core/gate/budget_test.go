@@ -48,15 +48,16 @@ func withJobs(t *testing.T, n int, script func(r *check.Run, env core.Env, g *te
 }
 
 // A job's push log always keeps its newest push, whatever its size, so the logs may be over their budget for minutes.
+// The signal g.upkeep wakes the task that trims them.
 func TestLogsThatCannotBeTrimmedDoNotKeepTheirTaskBusy(t *testing.T) {
 	withJobs(t, 6, func(r *check.Run, env core.Env, g *term, jobs []*driver) {
 		for _, j := range jobs {
 			pushText(j, 3<<20)
 		}
-		require.NoError(r, g.upkeep.Wait(env.Context(), 0), "a push over the budget wakes it")
+		require.NoError(r, g.upkeep.Wait(env.Context(), 0), "a push over the budget wakes the upkeep task")
 		g.trimLogs()
 		require.Greater(r, g.budgets.logs.fill(), 1.0)
-		require.ErrorIs(r, g.upkeep.Wait(env.Context(), 0), core.ErrElapsed, "trimming does not")
+		require.ErrorIs(r, g.upkeep.Wait(env.Context(), 0), core.ErrElapsed, "trimming must not wake the task")
 	})
 }
 
@@ -67,7 +68,7 @@ func TestAForgottenJobTakesNothingOfTheBudgets(t *testing.T) {
 		j, some := jobs[0], job.Entries{Reports: []accounting.Report{{Entries: make([]stats.Entry, 64)}}}
 		fillLog(j, 1<<20)
 		j.sendEntries(some, nil)
-		j.fulfill(promise{Promise: job.Promise{Ended: true}})
+		j.fulfill(promise{Promise: job.Promise{Ended: true}}) // applies the effects of the job's end
 		g.forget(j)
 		j.sendEntries(some, nil)
 		j.changeLog(j.job.Accounting().Pushes.Halve)

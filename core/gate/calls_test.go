@@ -14,7 +14,8 @@ import (
 )
 
 // The tests in this file use play, which runs a gate with one scripted peer (the stage) that acts as both manager and
-// client.
+// client. s.job submits a job with the workflow "wf" and the further workflows that it names, and waits until their
+// attempts are open. s.end reports a workflow as completed.
 func TestClosingAStreamIsIdempotent(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
@@ -94,13 +95,14 @@ func TestAClientThatComesBackGetsWhatItMissed(t *testing.T) {
 			s.deaf = true // the client stops responding to pushes
 			s.end(job.Job, "wf")
 			s.sleep(10 * time.Second)
+			// The gate has ended the task that pushes to the client, whose name is p.
 			require.NotContains(r, s.gate.Tasks(), "job/"+job.Job+"/to/p", "it was given up")
 			s.deaf = false
 			require.Greater(r, subscribe(last), last)
 			s.end(job.Job, "second")
 			s.sleep(time.Second)
 			for i, number := range s.pushed {
-				require.Equal(r, uint64(i+1), number, "each once, and in order")
+				require.Equal(r, uint64(i+1), number, "each push must arrive once, and in order")
 			}
 			require.Greater(r, len(s.pushed), int(last)+2)
 		})
@@ -225,7 +227,7 @@ func TestCountsThatArriveBeforeTheCloseAreAskedForAgain(t *testing.T) {
 			require.NoError(r, err)
 			lost := s.lost(job)
 			require.Len(r, lost, 1)
-			require.True(r, lost[0].Answered)
+			require.True(r, lost[0].Answered) // the worker has reported its counts after the close
 			require.Equal(r, uint64(3), lost[0].Refused.OK)
 		})
 	})

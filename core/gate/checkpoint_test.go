@@ -20,7 +20,7 @@ func TestAManagerLearnsThatTheLedgerCannotBeWritten(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
 		playOn(r, disk, nil, func(s *stage) {
-			s.register(7)
+			s.register(7) // registers a manager with boot ID 7
 			disk.Faults.Full = 1000
 			hello := hello("dc", 8)
 			_, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &hello)
@@ -50,7 +50,7 @@ func TestEachManagerStopsTheLoadOfACancellationThatCannotBeStored(t *testing.T) 
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
 		playOn(r, disk, nil, func(s *stage) {
-			job := s.job().Job
+			job := s.job().Job // submits a job, and waits until its attempts are open
 			s.cancelUnsaved(disk, job)
 			for i := range 2 { // the second manager registers after the job's end, which is not stored yet
 				hello := hello("dc", uint64(8+i))
@@ -76,7 +76,7 @@ func TestAGateThatTakesOverLearnsOfACancellationFromItsDatacenters(t *testing.T)
 			s.cancelUnsaved(disk, job)
 			s.gate.Crash()
 			disk.Faults.Full = 0
-			s.full, s.cancelled = false, !started
+			s.full, s.cancelled = false, !started // cancelled: the datacenter knows of the cancellation
 			s.gate.Restart()
 			s.sleep(time.Second)
 			s.register(7)
@@ -105,6 +105,7 @@ func TestLoadStopsWithItsJobAlthoughTheEndCannotBeStored(t *testing.T) {
 		disk := &memory.Disk{}
 		playOn(r, disk, nil, func(s *stage) {
 			s.submit("k", func(spec *protocol.JobSpec) {
+				// Stuck is how long a workflow may make no progress before it is given up.
 				spec.Stuck, spec.Deadline = 3*time.Second, time.Hour
 				spec.Workflows[0].Plan.Duration = time.Minute
 			})

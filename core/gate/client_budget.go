@@ -35,7 +35,7 @@ func (t *term) checkBudget(rights *Rights, spec protocol.JobSpec) error {
 
 // usage returns how many jobs of a group have not ended, and the sum of their highest rates. Called under the lock.
 func (t *term) usage(group string) (jobs int, rate float64) {
-	for _, d := range t.order {
+	for _, d := range t.order { // the drivers of all jobs
 		if d.Group == group && !d.state().Terminal() {
 			jobs++
 			rate += d.highestRate()
@@ -65,7 +65,7 @@ func highestRate(spec protocol.JobSpec) (sum float64) {
 
 // highestOf returns the most iterations a second that one workflow's plan can start.
 func highestOf(p load.Plan) float64 {
-	if p.Closed {
+	if p.Closed { // a closed model: a fixed number of users
 		return float64(p.Users()) / p.Pause.Seconds() // +Inf without a pause
 	}
 	count := p.Rate.Count

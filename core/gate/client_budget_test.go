@@ -36,6 +36,7 @@ func TestTheHighestRateOfAPlan(t *testing.T) {
 	}
 }
 
+// In these tests, g is the gate during its term as leader, and a driver is the task of one job.
 func TestAClientsJobsAndTotalRateAreLimited(t *testing.T) {
 	withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 		g.config.ClientJobs, g.config.ClientRate = 2, 25 // a job plans 10/s
@@ -53,7 +54,7 @@ func TestAClientsJobsAndTotalRateAreLimited(t *testing.T) {
 		require.ErrorIs(r, err, rpc.Busy)
 		require.ErrorContains(r, err, "ann plan 10/s, this one 16/s, and 25 a second are allowed for a client")
 		_, err = submit("ann", "2", 26)
-		require.ErrorIs(r, err, rpc.NotPermitted, "it would never be accepted")
+		require.ErrorIs(r, err, rpc.NotPermitted, "this job alone exceeds the limit, so a retry cannot help")
 		_, err = submit("ann", "2", 10)
 		require.NoError(r, err)
 		_, err = submit("ann", "3", 1)
@@ -70,7 +71,7 @@ func TestAClientsJobsAndTotalRateAreLimited(t *testing.T) {
 		_, err = submit("", "6", 1)
 		require.NoError(r, err)
 		_, err = submit("ann", "6", 1)
-		require.NoError(r, err, "the job is from before the cluster had certificates")
+		require.NoError(r, err, "the key names a job submitted without a certificate, which every client may use")
 
 		first.view.Store(&job.View{Base: protocol.JobStatus{State: protocol.JobCompleted}})
 		_, err = submit("ann", "5", 10)
@@ -96,8 +97,8 @@ func TestAChangeOfRateMustStayWithinTheClientsRateLimit(t *testing.T) {
 		}
 		require.ErrorContains(r, admit(jobs[0], 16), "the jobs of ann would plan 26/s, and 25 a second are allowed")
 		require.NoError(r, admit(jobs[0], 15))
-		require.ErrorIs(r, admit(jobs[1], 11), rpc.NotPermitted, "the first job has what was left")
+		require.ErrorIs(r, admit(jobs[1], 11), rpc.NotPermitted, "the first job has taken the remaining rate")
 		g.config.ClientRate = 1
-		require.NoError(r, admit(jobs[1], 5), "less is always allowed")
+		require.NoError(r, admit(jobs[1], 5), "lowering the rate is always allowed")
 	})
 }

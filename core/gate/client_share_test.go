@@ -77,7 +77,7 @@ func TestRetriesOfRefusedSubmissionsAreSpacedApart(t *testing.T) {
 		require.Equal(t, time.Duration(n+1)*tryInterval, tries.next("ann", now))
 	}
 	require.Equal(t, maxTryDelay, tries.next("ann", now), "the wait is bounded")
-	require.Equal(t, tryInterval, tries.next("ben", now), "another client has times of its own")
+	require.Equal(t, tryInterval, tries.next("ben", now), "each client has its own retry times")
 	require.Equal(t, tryInterval, tries.next("ann", now.Add(time.Minute)))
 	for n := range 2 * queue.MaxGroups {
 		tries.next(fmt.Sprint(n), now)

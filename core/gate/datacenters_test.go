@@ -87,7 +87,7 @@ func TestAFailedDatacenterDoesNotShortenTheWaitForTheOthers(t *testing.T) {
 			s.sleep(110 * time.Second)
 			require.False(r, s.status(job).State.Terminal())
 			s.sleep(10 * time.Second)
-			require.Equal(r, protocol.JobTimeout, s.status(job).State, "nobody ended it, and two had no result in time")
+			require.Equal(r, protocol.JobTimeout, s.status(job).State, "b and c had no result in time")
 			require.Equal(r, "wf: datacenter a failed: no such engine; "+
 				"wf did not finish in datacenter b, c: no result within the result wait of 30s",
 				s.status(job).Message)

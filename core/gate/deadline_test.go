@@ -13,8 +13,8 @@ import (
 
 // The time in the queue does not count towards a job's deadline.
 //
-// The fixtures are in node_test.go. s.full makes the datacenter refuse jobs for lack of room, and s.beat lets time pass
-// while the datacenter sends heartbeats.
+// s.full makes the datacenter refuse jobs for lack of room, and s.beat lets time pass while the datacenter sends
+// heartbeats.
 func TestTheDeadlineCountsFromTheStart(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
@@ -83,7 +83,8 @@ func TestManagersThatHoldCoresLearnThatAJobWaits(t *testing.T) {
 				spec.Datacenters, spec.Deadline = []string{"dc", "elsewhere"}, 8*time.Second
 			})
 			s.beat(30 * time.Second)
-			require.GreaterOrEqual(r, len(s.extended), 6, "again before half of it is over")
+			require.GreaterOrEqual(r, len(s.extended), 6, "the deadline is extended before half of it has passed")
+			// Left is the time until the new deadline.
 			for _, notice := range s.extended {
 				require.Equal(r, 8*time.Second, notice.Left.Round(time.Second))
 			}

@@ -29,7 +29,7 @@ const maxHeldBack = 1024
 // driver is the task of one job. It passes events to the job and stores the job's state. Only then does it fulfill the
 // job's promises: the responses and calls that depend on that state.
 type driver struct {
-	*handle
+	*handle                     // the part of the job's state that other tasks share
 	records       *store.Job    // tracks the job's records in the ledger; nil without a ledger
 	outagesBefore time.Duration // how long the ledger had failed when the driver began
 	restoredAt    core.Instant  // when this gate restored the job; 0 if the job was submitted here
@@ -47,7 +47,7 @@ type driver struct {
 // promise has the effects of a step that must wait for the ledger, and the receiver of the response.
 type promise struct {
 	job.Promise
-	to asker
+	to asker // the peer or task that waits for the response
 }
 
 // checkpoint is a write to the ledger, and the promises that depend on it.
@@ -95,7 +95,7 @@ func (d *driver) nextEvent() (queuedEvent, bool) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.replaced) == 0 {
+	if len(d.replaced) == 0 { // the datacenters with a new manager that the job does not know of yet
 		return queuedEvent{event: job.Tick{}}, false
 	}
 	datacenter := d.replaced[0]
@@ -106,12 +106,13 @@ func (d *driver) nextEvent() (queuedEvent, bool) {
 // step passes an event to the job, and performs the effects that need not wait. The other effects are held back until
 // the job is stored.
 func (d *driver) step(l queuedEvent) (effects job.Effects) {
+	// changeLog takes the job's lock, and accounts for the growth of the job's log of pushes.
 	d.changeLog(func() {
 		effects = d.job.Step(d.moment(), l.event)
 		d.view.Store(core.Publish(d.env, d.job.View()))
 		d.lastPush = d.job.Accounting().Pushes.Last()
 		if d.writer == nil {
-			d.feed.allow(d.lastPush)
+			d.feed.allow(d.lastPush) // these pushes may now be sent to clients
 			d.stopStored.Store(d.view.Load().Stage >= job.Stopping)
 		}
 		if request, is := l.event.(job.Request); is && effects.Refusal == nil {
@@ -121,7 +122,7 @@ func (d *driver) step(l queuedEvent) (effects job.Effects) {
 		}
 	})
 	d.rules.stepped(l, &effects)
-	for _, s := range effects.Starts {
+	for _, s := range effects.Starts { // groups of workflows to add to the gate's queue
 		beginStart(d.handle, s, d.restoredAt)
 	}
 	if effects.DropStarts {
@@ -181,7 +182,7 @@ func (d *driver) moment() job.Now {
 // hold holds a promise back until the ledger has the job's present state. The promise is fulfilled at once if there is
 // no ledger, or if the job has expired and the ledger is not shared with other gates.
 func (d *driver) hold(p promise) {
-	_, marks := p.to.(relayer)
+	_, marks := p.to.(relayer) // A relayer is a manager that has sent entries, and waits for their marks.
 	switch {
 	case p.Answer.Body == nil && p.Err == nil && len(p.Calls) == 0 && !p.Ended:
 	case d.writer == nil, d.view.Load().Stage == job.Expired && !d.writer.Shared:
@@ -207,6 +208,7 @@ func (d *driver) fulfill(p promise) {
 	if p.Err != nil {
 		p.to.Fail(p.Err)
 	} else if p.Answer.Body != nil {
+		// At adjusts the message's durations to the time of sending.
 		p.to.Reply(p.Answer.At(d.now(), d.stopped.Load()))
 	}
 }

@@ -141,6 +141,7 @@ func (r *driverRules) checkOwned() {
 			r.Fail("each start in the queue has its task", "expected a task %s, but the node has none", task)
 		}
 	}
+	// A target is a service under load, which a job reserves. Involved says that managers may hold cores for the job.
 	if !hasTarget && stage == job.Active && d.job.Involved() && len(d.Targets) > 0 {
 		r.Fail("a job that may send load has its targets", "job %s holds no target, expected %v", d.ID, d.Targets)
 	}

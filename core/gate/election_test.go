@@ -39,7 +39,7 @@ func (l *leased) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (
 
 func (l *leased) Release(context.Context, ledger.Candidate) error { return nil }
 
-// If the gate kept repeating its requests to adopt a job, a manager that has switched to the next gate could adopt an
+// If the gate fake repeating its requests to adopt a job, a manager that has switched to the next gate could adopt an
 // outdated state of the job.
 func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
@@ -52,7 +52,7 @@ func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 		playOn(r, &memory.Disk{}, change, func(s *stage) {
 			lease.now = s.env.Now
 			s.sleep(time.Second)
-			s.job()
+			s.job() // submits a job
 			const many = 10_000
 			s.unanswered = many // this many adoption requests get no response; each request counts it down
 			s.register(8)
@@ -96,15 +96,16 @@ func (f *foreign) Release(context.Context, ledger.Candidate) error {
 
 func TestAGateThatCannotReadTheLedgerLeavesItToAnother(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
-		kept := &foreign{}
-		playOn(r, &memory.Disk{}, func(c *Config) { kept.Ledger, c.Ledger = c.Ledger, kept }, func(s *stage) {
+		fake := &foreign{}
+		playOn(r, &memory.Disk{}, func(c *Config) { fake.Ledger, c.Ledger = c.Ledger, fake }, func(s *stage) {
 			s.sleep(defaultLease)
-			require.Equal(r, 1, kept.readings)
-			require.Equal(r, 1, kept.released)
+			require.Equal(r, 1, fake.readings)
+			require.Equal(r, 1, fake.released)
 			_, err := call[protocol.JobStatus](s, protocol.MethodStatus, &protocol.StatusRequest{Job: "j"})
 			require.ErrorContains(r, err, "the gate at other:1 leads")
+			// StandsBy says why this gate does not lead.
 			require.Equal(r, "the gate at other:1 leads", s.program.StandsBy())
-			kept.lost = true
+			fake.lost = true
 			s.sleep(2 * defaultLease)
 			require.Equal(r, "no gate leads at the moment", s.program.StandsBy())
 		})
@@ -117,13 +118,13 @@ func TestAKeyIsInUseOnlyOnceTheLedgerHasItsJob(t *testing.T) {
 		disk := &memory.Disk{}
 		playOn(r, disk, nil, func(s *stage) {
 			s.register(7)
-			disk.Faults.Full = 1000
+			disk.Faults.Full = 1000 // 1000 of 1000 writes find the disk full
 			first, second := goodJob(), goodJob()
 			second.Name = "another"
 			_, err := call[protocol.Submitted](s, protocol.MethodSubmit, &protocol.Submit{Key: "k", Spec: first})
 			require.Error(r, err)
 			_, err = call[protocol.Submitted](s, protocol.MethodSubmit, &protocol.Submit{Key: "k", Spec: second})
-			require.ErrorIs(r, err, rpc.Busy, "the next gate does not know the first job")
+			require.ErrorIs(r, err, rpc.Busy, "no conflict yet: the first job is not stored")
 			s.gate.Crash()
 			disk.Faults.Full = 0
 			s.gate.Restart()
@@ -145,8 +146,8 @@ func (*inherited) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) 
 }
 
 func TestARestartedGateDoesNotNameItselfAsTheLeader(t *testing.T) {
-	kept := &inherited{}
-	change := func(c *Config) { kept.Ledger, c.Ledger = c.Ledger, kept }
+	fake := &inherited{}
+	change := func(c *Config) { fake.Ledger, c.Ledger = c.Ledger, fake }
 	playExact(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.sleep(time.Second)
 		require.Equal(r, "no gate leads until the lease of its earlier process has ended", s.program.StandsBy())
@@ -177,6 +178,7 @@ func TestATermDoesNotBeginWithRecordsThatArriveAfterItsLease(t *testing.T) {
 			defer late.cancel()
 			late.until = &atomic.Int64{}
 			late.until.Store(int64(env.Now().Add(defaultLease / 2)))
+			// claim makes the gate the owner of the ledger, and reads its jobs.
 			require.ErrorContains(r, late.claim(slow{(&memory.Disk{}).Open(env), env}), "its lease has ended")
 		})
 		require.Nil(r, w.Run())

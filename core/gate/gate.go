@@ -46,7 +46,7 @@ func New(env core.Env, config Config) (*Gate, error) {
 		return nil, fmt.Errorf("gate: %w", err)
 	}
 	g := &Gate{env: env, config: config, node: node, interim: &interim.Board{}}
-	g.stops.signer = endpoint
+	g.stops.signer = endpoint // The endpoint signs the cancellations that gates exchange.
 	g.handle()
 	if shared, is := config.Ledger.(ledger.Shared); is {
 		g.election = newElection(env, &g.config, shared, node.Addr())
@@ -135,7 +135,7 @@ func handleInTerm[Req any, P interface {
 		if t := g.leading(); t != nil {
 			handler(t, from, in, r)
 		} else {
-			r.Fail(g.election.standsBy())
+			r.Fail(g.election.standsBy()) // the error of a gate that does not lead
 		}
 	})
 }

@@ -133,12 +133,12 @@ func (h *handle) sendEntries(entries job.Entries, from asker) {
 	})
 }
 
-func (h *handle) takeEntries() (l queuedEvent, ok bool) {
-	l, ok = h.entries.TryTake()
+func (h *handle) takeEntries() (e queuedEvent, ok bool) {
+	e, ok = h.entries.TryTake()
 	if ok {
-		h.budgets.entries.release(countEntries(l.event.(job.Entries)) * entrySize)
+		h.budgets.entries.release(countEntries(e.event.(job.Entries)) * entrySize)
 	}
-	return l, ok
+	return e, ok
 }
 
 // dropEntries empties the queue of entries.
@@ -160,9 +160,9 @@ func countEntries(e job.Entries) (n int) {
 // drain empties the queues of a job that is forgotten, and responds to whoever waits.
 func (h *handle) drain() {
 	h.dropEntries()
-	for l, ok := h.events.TryTake(); ok; l, ok = h.events.TryTake() {
-		if l.from != nil && h.ctx.Err() == nil { // otherwise the term has ended, and another gate has the job
-			h.deny(h.ID, l.from)
+	for e, ok := h.events.TryTake(); ok; e, ok = h.events.TryTake() {
+		if e.from != nil && h.ctx.Err() == nil { // otherwise the term has ended, and another gate has the job
+			h.deny(h.ID, e.from)
 		}
 	}
 }

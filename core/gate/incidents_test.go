@@ -40,7 +40,7 @@ func playExact(t *testing.T, ledgered bool, change func(*Config), script exactSc
 				change(c)
 			}
 		}
-		s := &stage{seen: roletest.Recorder{Taken: rare}}
+		s := &stage{seen: roletest.Recorder{Taken: rare}} // the rare branches that the gate takes
 		s.play(r, sim.Config{Stalls: sim.Quiet()}, disk, configure, func(s *stage) { script(r, s, disk) })
 	})
 }
@@ -113,6 +113,7 @@ var incidents = []struct {
 		}
 		withoutKey := &protocol.Change{Job: job, Action: load.Pause}
 		require.ErrorIs(s.run, s.send(protocol.MethodChange, withoutKey), rpc.Invalid)
+		// MethodKept lists the results in the gate's archive, and this gate has no archive.
 		require.ErrorIs(s.run, s.send(protocol.MethodKept, &protocol.KeptRequest{}), rpc.NotFound)
 	}, counts{}, nil},
 	{"a displaced manager returns", func(s *stage, job string, _ *memory.Disk) {
@@ -135,7 +136,7 @@ var incidents = []struct {
 		s.takesNothing = true
 		s.subscribe(job)
 		s.sleep(moment)
-		require.Equal(s.run, 1, s.batches, "it waits before the next try")
+		require.Equal(s.run, 1, s.batches, "the gate waits before it retries")
 		require.EqualValues(s.run, 1, s.program.leading().budgets.subscribers.Load())
 		s.sleep(5 * time.Second)
 		require.Equal(s.run, 3, s.batches)
@@ -144,7 +145,7 @@ var incidents = []struct {
 	{"a dispatch fails", func(s *stage, _ string, _ *memory.Disk) {
 		s.dispatchesLost, s.dispatchesFail = 1, true
 		s.submitNow(submission("other"))
-		require.Len(s.run, s.dispatched, 2, "it waits before the next try")
+		require.Len(s.run, s.dispatched, 2, "the gate waits before it retries")
 	}, counts{"dispatches_failed": 1}, []string{"INFO job accepted", "WARN dispatch failed job="}},
 	{"the manager is busy, and then refuses the end", func(s *stage, job string, _ *memory.Disk) {
 		s.endRefusal = rpc.Busy
@@ -161,7 +162,7 @@ var incidents = []struct {
 		require.ErrorIs(s.run, s.send(protocol.MethodManagerRegister, other), rpc.Busy)
 		s.register(7) // The ledger already has this manager.
 		after, _ := s.program.Commits()
-		require.EqualValues(s.run, 5, after-before, "it tries once a second")
+		require.EqualValues(s.run, 5, after-before, "the gate retries the commit once a second")
 		disk.Faults.Full = 0
 	}, counts{}, []string{
 		"ERROR the ledger cannot be written: nothing is promised until it can error=", "INFO manager registered",
@@ -276,7 +277,7 @@ type countedLeases struct {
 func (l *countedLeases) Lease(ctx context.Context, c ledger.Candidate, d time.Duration) (ledger.Candidate, error) {
 	l.calls++
 	if l.lost {
-		return l.leased.Lease(ctx, c, d)
+		return l.leased.Lease(ctx, c, d) // leased is the ledger that contested wraps
 	}
 	return l.contested.Lease(ctx, c, d)
 }
@@ -348,6 +349,7 @@ func TestRareBranchesShrinkTheBoundsOfAJob(t *testing.T) {
 		g := s.program.leading()
 		require.Equal(r, minQueue, g.find(job).events.Bound())
 		config := g.jobConfig(planOf(stats.DefaultConfig()))
+		// Windows.Held is the number of windows that a job keeps.
 		require.Equal(r, []int{0, stats.FewestHeld, minPushes},
 			[]int{int(config.Windows.ClosingTolerance), int(config.Windows.Held), config.LogPushes})
 		s.deaf = true

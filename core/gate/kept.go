@@ -47,6 +47,8 @@ func (k kept) answer(r rpc.Responder, answer func()) {
 	k.env.Go("kept results", answer)
 }
 
+// list responds with the results that the client may see. ShareLook is the level of sharing at which clients may see
+// the jobs of other clients.
 func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
 	limit := int(in.Limit)
 	if limit == 0 || limit > protocol.MaxKeptListed {

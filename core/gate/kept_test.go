@@ -27,6 +27,8 @@ func (shelf) Read(job string) (file []byte, owner string, ok bool) {
 	return bytes.Repeat([]byte(job), maxKeptPart), owner, ok
 }
 
+// Kept results are the results of finished jobs, which a gate keeps in its archive. A stage is the scripted peer that
+// calls the gate.
 func TestClientsGetTheirKeptResults(t *testing.T) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
 		w := r.World(sim.Config{})

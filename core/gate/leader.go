@@ -49,7 +49,7 @@ func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool 
 	if x == nil || x.Boot == hello.Boot || x.Place == "" || x.leaving || now > m.lostAfter(x) {
 		return false
 	}
-	if x.incarnation == 0 && hello.WorkersWait {
+	if x.incarnation == 0 && hello.WorkersWait { // incarnation 0: the leader has not registered with this gate
 		return false
 	}
 	return x.Place != hello.Place || slices.Contains(x.Displaced, hello.Boot)

@@ -63,7 +63,7 @@ func TestATermHasOneLeaderAndEarlierLeadersStopRespondingInTime(t *testing.T) {
 	require.Zero(t, x.earlier, "its process is gone")
 	m.register("b:1", helloFrom("b", 9), 13*second)
 	require.Equal(t, uint64(3), x.Term)
-	require.Equal(t, 3*second+22*second, x.earlier, "the gate timeout, and a tenth for its clock")
+	require.Equal(t, 3*second+22*second, x.earlier, "the gate timeout, plus 10% for clock drift")
 	m.register("a:1", helloFrom("a", 8), 14*second)
 	require.Equal(t, uint64(4), x.Term)
 	require.Equal(t, 13*second+22*second, x.earlier)

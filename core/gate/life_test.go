@@ -67,7 +67,7 @@ func TestACancelComesTooLateForAJobThatHasEnded(t *testing.T) {
 			status := s.status(job)
 			require.Equal(r, protocol.JobCompleted, status.State)
 			s.sleep(100 * time.Millisecond)
-			require.Equal(r, status.Elapsed, s.status(job).Elapsed, "the time of a job ends with it")
+			require.Equal(r, status.Elapsed, s.status(job).Elapsed, "the elapsed time stops when the job ends")
 			_, err := call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: "no"})
 			require.ErrorIs(r, err, rpc.NotFound)
 			_, err = call[protocol.Cancelling](s, protocol.MethodCancel,
@@ -102,7 +102,7 @@ func TestAClosedAttemptHasOneSuccessor(t *testing.T) {
 				})
 			}
 			_, err := next("v")
-			require.ErrorIs(r, err, rpc.Conflict, "it is not closed")
+			require.ErrorIs(r, err, rpc.Conflict, "the first attempt is still open")
 			closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, request)
 			require.NoError(r, err)
 			require.True(r, closed.Next)
@@ -111,14 +111,14 @@ func TestAClosedAttemptHasOneSuccessor(t *testing.T) {
 			require.NoError(r, err)
 			require.EqualValues(r, 2, first.Attempt)
 			require.InDelta(r, 3*time.Second-closed.Left, first.Elapsed, float64(300*time.Millisecond),
-				"what was due before is not its")
+				"the successor skips the part of the plan that has elapsed")
 			again, err := next("v")
 			require.NoError(r, err)
 			require.EqualValues(r, 2, again.Attempt)
 			_, err = next("u")
-			require.ErrorIs(r, err, rpc.Conflict, "another has it")
+			require.ErrorIs(r, err, rpc.Conflict, "another worker has the successor")
 			// The result of the first attempt says nothing about the second attempt.
-			s.end(job, "wf")
+			s.end(job, "wf") // reports the workflow as completed
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
 			require.Len(r, s.status(job).Degraded, 2)
@@ -162,10 +162,10 @@ func TestACloseBoundsWhatItsWorkerMaySendUntilItHasStopped(t *testing.T) {
 		atMost   uint64
 		answered bool
 	}{
-		"it has":           {func(*protocol.CloseStream) {}, 12, false},
-		"it may run on":    {func(c *protocol.CloseStream) { c.MayRun = time.Second }, 23, false},
-		"it said so":       {func(c *protocol.CloseStream) { c.Stopped = true }, 0, true},
-		"it did much more": {func(c *protocol.CloseStream) { c.MayRun = 1 << 62 }, 30, false},
+		"has stopped":       {func(*protocol.CloseStream) {}, 12, false},
+		"may run for 1s":    {func(c *protocol.CloseStream) { c.MayRun = time.Second }, 23, false},
+		"reported its stop": {func(c *protocol.CloseStream) { c.Stopped = true }, 0, true},
+		"may run for ever":  {func(c *protocol.CloseStream) { c.MayRun = 1 << 62 }, 30, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.CheckWith(t, few, func(r *check.Run) {
@@ -311,7 +311,7 @@ func TestANewManagerAdoptsTheJobsOfItsPredecessor(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, nil, func(s *stage) {
 			job := s.job().Job
-			require.Empty(r, s.register(7).Adopt, "it is the same one")
+			require.Empty(r, s.register(7).Adopt, "the same manager has registered again")
 			require.Equal(r, []string{job}, s.register(8).Adopt)
 			s.sleep(time.Second)
 			require.Len(r, s.adopted, 1)
@@ -320,7 +320,7 @@ func TestANewManagerAdoptsTheJobsOfItsPredecessor(t *testing.T) {
 			require.Equal(r, []protocol.AdoptedAttempt{{
 				Attempt: protocol.Attempt{Attempt: 1, Worker: "w", Incarnation: 9}, Cores: 2,
 			}}, share.Attempts)
-			require.Empty(r, s.register(8).Adopt, "it has it")
+			require.Empty(r, s.register(8).Adopt, "the new manager has adopted the job already")
 			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
 			require.NoError(r, err)
 			s.register(9)
@@ -343,7 +343,7 @@ func TestAJobWithoutFreeCoresShowsItsQueuePositionAndStartsInTurn(t *testing.T) 
 				}).Job)
 			}
 			s.sleep(time.Second)
-			require.EqualValues(r, 2, s.status(jobs[0]).Place, "the other is more urgent")
+			require.EqualValues(r, 2, s.status(jobs[0]).Place, "queued behind the job with the higher priority")
 			require.EqualValues(r, 1, s.status(jobs[1]).Place)
 			require.Equal(r, protocol.JobQueued, s.status(jobs[0]).State)
 			s.full, s.dispatched = false, nil
@@ -448,7 +448,7 @@ func TestAWorkflowOfWhichNothingIsDueIsNotStuck(t *testing.T) {
 			s.beat(60 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
 			s.beat(3500 * time.Millisecond)
-			require.Equal(r, protocol.JobTimeout, s.status(job).State, "the second was due")
+			require.Equal(r, protocol.JobTimeout, s.status(job).State, "the second request was due")
 		})
 	})
 }
@@ -465,7 +465,7 @@ func TestUsersWhoPauseAreNotStuck(t *testing.T) {
 			s.beat(59 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
 			s.beat(5500 * time.Millisecond)
-			require.Equal(r, protocol.JobTimeout, s.status(job).State, "the user has not gone on")
+			require.Equal(r, protocol.JobTimeout, s.status(job).State, "the user has not continued after its pause")
 		})
 	})
 }

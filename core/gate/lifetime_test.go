@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// play runs a script against a gate. s.job submits a job and waits until it runs; s.states has the state changes of the
+// gate's jobs, and s.ends has their results.
 func TestAGateThatShutsDownRefusesNewJobsAndEndsRunningJobs(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(c *Config) { c.StopWithin, c.CancelWait = 4*time.Second, time.Minute }, func(s *stage) {
@@ -29,7 +31,7 @@ func TestAGateThatShutsDownRefusesNewJobsAndEndsRunningJobs(t *testing.T) {
 			require.Equal(r, protocol.JobCancelled, last.To)
 			s.sleep(time.Second)
 			require.Empty(r, s.gate.Tasks())
-			require.Len(r, s.ends, 1, "its result is there")
+			require.Len(r, s.ends, 1, "the cancelled job has a result")
 		})
 	})
 }
@@ -43,6 +45,7 @@ func TestAGateThatShutsDownCancelsAJobWhoseQueueWasFull(t *testing.T) {
 			d := g.find(job)
 			s.gate.Stop()
 			g.env.Go("slow step", func() { // blocks the job's task until the shutdown has cancelled the jobs
+				// changeLog calls the function under the lock of the job's push log, which the job's task needs.
 				d.changeLog(func() { _ = g.env.Sleep(g.ctx, 7*time.Second) })
 			})
 			s.sleep(time.Second)

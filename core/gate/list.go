@@ -22,7 +22,7 @@ func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Respon
 	starts := t.startsIn()
 	for _, d := range slices.Backward(t.all()) {
 		switch {
-		case t.config.permit(d.owner, r.Peer(), ShareLook) != nil:
+		case t.config.permit(d.owner, r.Peer(), ShareLook) != nil: // the caller may not see this job
 		case len(list.Jobs) < limit:
 			status := d.status()
 			if status.State != protocol.JobQueued {
@@ -61,7 +61,7 @@ func (t *term) startsIn() map[string]time.Duration {
 func bookingOf(h *handle) queue.Booking {
 	view := h.view.Load()
 	left := jobspec.LoadDuration(view.Spec.Workflows)
-	if view.Base.State > protocol.JobQueued {
+	if view.Base.State > protocol.JobQueued { // Base is the job's status without its continuously changing fields
 		left = max(left-(h.age()-view.Base.Waited), time.Second)
 	}
 	cores := jobspec.Cores(view.Spec.Workflows, (*protocol.WorkflowSpec).OwnCores)

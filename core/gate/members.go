@@ -143,7 +143,7 @@ func (m *members) room(datacenter string, now core.Instant) queue.Room {
 	if x == nil || x.leaving || now > m.absentAfter(x) {
 		return queue.Room{}
 	}
-	return queue.Room{There: true, Cores: x.cores}
+	return queue.Room{There: true, Cores: x.cores} // There: the datacenter accepts new work
 }
 
 // levelOf returns the current backpressure level of a datacenter, which is NONE after a long silence of its manager.

@@ -15,7 +15,8 @@ import (
 
 const second = core.Instant(time.Second)
 
-// hello returns the registration of a datacenter's manager. boot is the random ID of the manager's process.
+// hello returns the registration of a datacenter's manager. boot is the random ID of the manager's process. Edition is
+// the version of the job format, and Place stands for the manager's machine and address.
 func hello(dc string, boot uint64) protocol.ManagerHello {
 	return protocol.ManagerHello{Datacenter: dc, Boot: boot, Cores: 4, Edition: protocol.Edition, Place: "p"}
 }
@@ -26,7 +27,7 @@ func TestAManagerKeepsItsIncarnationUntilItRestarts(t *testing.T) {
 	first := m.register("a:1", hello("dc-a", 7), 0).incarnation
 	require.NotZero(t, first)
 	require.Equal(t, first, m.register("a:2", hello("dc-a", 7), second).incarnation)
-	require.Equal(t, core.Address("a:2"), m.find("dc-a").address, "answers go where it was last heard")
+	require.Equal(t, core.Address("a:2"), m.find("dc-a").address, "responses go to the manager's latest address")
 	require.Greater(t, m.register("a:1", hello("dc-a", 8), second).incarnation, first)
 	require.Greater(t, m.register("b:1", hello("dc-b", 7), second).incarnation, first)
 	require.Equal(t, []string{"dc-a", "dc-b"}, m.names(second))
@@ -39,7 +40,7 @@ func TestAJobForAllDatacentersOmitsADatacenterThatWasShutDown(t *testing.T) {
 	m.register("a:1", hello("dc-a", 7), 0)
 	m.register("b:1", hello("dc-b", 7), 0)
 	m.find("dc-b").recordCores(&protocol.ManagerHeartbeat{Leaving: true})
-	require.Equal(t, []string{"dc-a", "dc-b"}, m.names(second*60), "it may only be restarted")
+	require.Equal(t, []string{"dc-a", "dc-b"}, m.names(second*60), "dc-b may just be restarting")
 	require.Equal(t, []string{"dc-a"}, m.names(second*64))
 	m.register("b:1", hello("dc-b", 8), second*70)
 	require.Equal(t, []string{"dc-a", "dc-b"}, m.names(second*3600), "dc-a was not shut down, but lost")
@@ -86,7 +87,8 @@ func TestTheLevelOfASilentManagerExpires(t *testing.T) {
 	require.True(t, changed, "the same level is in force again")
 }
 
-// A manager counts as absent after three of its own heartbeat intervals without a message, within fixed bounds.
+// A manager counts as absent after three of its own heartbeat intervals without a message, within fixed bounds. room
+// returns the datacenter's capacity, in which There means that its manager accepts new work.
 func TestAManagerIsAbsentAfterThreeOfItsOwnHeartbeats(t *testing.T) {
 	for _, test := range []struct {
 		heartbeat   time.Duration
@@ -124,7 +126,7 @@ func TestNoMoreDatacentersRegisterThanAJobMayName(t *testing.T) {
 		require.NotNil(t, m.register("x:1", hello("dc-"+strconv.Itoa(i), 1), 0))
 	}
 	require.Nil(t, m.register("x:1", hello("one more", 1), 0))
-	require.NotNil(t, m.register("x:2", hello("dc-7", 1), 0), "one that is known may come back")
+	require.NotNil(t, m.register("x:2", hello("dc-7", 1), 0), "a known datacenter may register again")
 	require.Len(t, m.managers, jobspec.MaxDatacenters)
 }
 

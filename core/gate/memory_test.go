@@ -28,7 +28,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// once runs a single seed. It is for tests of sizes, which no interleaving affects.
+// once runs a single seed, without the extra runs that look for real timers and stray goroutines (Probed). It is for
+// tests of sizes, which no interleaving affects.
 var once = simtest.Options{Seeds: 1, Probed: -1}
 
 // fillLog adds about the given number of bytes to a job's replay log, which keeps its pushes for clients.
@@ -50,7 +51,7 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 		w.Workload(w.AddNode("g", func(core.Env) {}), "script", func(env core.Env) {
 			config := DefaultConfig()
 			config.Listen, config.Memory = "g:1", 64<<20
-			g := leading(r, env, config)
+			g := leading(r, env, config) // the state of a new gate that leads; none of its tasks run
 			env.Go("upkeep", g.keepUp)
 			var jobs []*driver
 			for i := range 12 {
@@ -67,7 +68,7 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 				_ = env.Sleep(env.Context(), time.Second)
 				require.LessOrEqual(r, g.budgets.logs.used.Load(), int64(16<<20))
 			}
-			require.Greater(r, g.budgets.logs.used.Load(), int64(8<<20), "no more than needed falls out")
+			require.Greater(r, g.budgets.logs.used.Load(), int64(8<<20), "no more is trimmed than needed")
 			require.Zero(r, jobs[0].job.Accounting().Pushes.Dropped(), "the largest are trimmed first")
 			require.Positive(r, g.counters.replayDropped.Load())
 			for _, j := range jobs {
@@ -83,8 +84,9 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 
 func TestSpecificationsOfJobsThatHaveNotEndedAreBounded(t *testing.T) {
 	simtest.CheckWith(t, once, func(r *check.Run) {
+		// play runs a script against a gate with a changed Config. The stage acts as the gate's client and manager.
 		play(r, func(c *Config) { c.Memory = 64 << 20 }, func(s *stage) {
-			s.register(7)
+			s.register(7) // registers as the manager of "dc", with the boot id 7
 			submit := func(key string) (protocol.Submitted, error) {
 				spec := goodJob()
 				spec.Datacenters = []string{"dc"}
@@ -100,12 +102,12 @@ func TestSpecificationsOfJobsThatHaveNotEndedAreBounded(t *testing.T) {
 			_, err := submit("k15")
 			require.ErrorIs(r, err, rpc.Busy)
 			again, err := submit("k3")
-			require.NoError(r, err, "a job that is known takes nothing")
+			require.NoError(r, err, "a repeated submission needs no memory")
 			require.Equal(r, jobs[3], again.Job)
 			s.cancel(jobs[14])
 			s.sleep(time.Second)
 			_, err = submit("k15")
-			require.NoError(r, err, "one that has ended makes room")
+			require.NoError(r, err, "an ended job makes room for a new job")
 		})
 	})
 }
@@ -129,10 +131,10 @@ func TestAFloodOfJobsIsRefusedAndCriticalRequestsPass(t *testing.T) {
 				require.Equal(r, i >= 100, errors.Is(err, rpc.Busy), "job %d: %v", i, err)
 			}
 			require.True(r, s.cancel(first.Job).Accepted)
-			s.end(first.Job, "wf")
+			s.end(first.Job, "wf") // reports the workflow as completed
 			s.sleep(time.Second)
 			_, err := submit(500)
-			require.NoError(r, err, "one that has ended makes room")
+			require.NoError(r, err, "an ended job makes room for a new job")
 			_, err = submit(501)
 			require.ErrorIs(r, err, rpc.Busy)
 		})
@@ -236,6 +238,7 @@ func TestAJobHoldsFewerWindowsOnAGateWithLittleMemory(t *testing.T) {
 }
 
 func TestARestartedGateCountsTheJobsThatHaveNotEnded(t *testing.T) {
+	// playExact is like play, but runs once and delays no task.
 	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.end(s.job().Job, "wf")
 		running := s.submitNow(submission("other"))

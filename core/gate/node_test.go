@@ -198,7 +198,7 @@ func (s *stage) dispatch(_ core.Address, in *protocol.Dispatch, r rpc.Responder)
 	if s.dispatchesLost > 0 {
 		s.dispatchesLost--
 		if s.dispatchesFail {
-			r.Fail(rpc.Errorf(rpc.FirstOwn, "out of order"))
+			r.Fail(rpc.Errorf(rpc.FirstOwn, "out of order")) // the first application-defined error code
 		} else {
 			s.holder = in.Job
 		}

@@ -50,9 +50,9 @@ func TestAGateThatStandsByIsReadyWhileItsLedgerAnswers(t *testing.T) {
 	withJobs(t, 0, func(r *check.Run, env core.Env, alone *term, _ []*driver) {
 		g := &Gate{env: env}
 		g.term.Store(alone)
-		require.NoError(r, g.Ready(), "it keeps nothing")
+		require.NoError(r, g.Ready(), "a gate without a ledger is ready")
 		g.election = &election{}
-		require.NoError(r, g.Ready(), "it stands by")
+		require.NoError(r, g.Ready(), "a standby gate is ready")
 		away := errors.New("no majority")
 		g.election.failure.Store(&away)
 		require.EqualError(r, g.Ready(), "the ledger cannot be written: no majority")
@@ -135,7 +135,7 @@ func TestAStatusHasTheCriteriaOfItsJob(t *testing.T) {
 			in := submission("k")
 			in.Spec.Criteria = "p99 < 1s"
 			job := s.submitNow(in)
-			require.Equal(r, job, s.submitNow(submission("k")), "other criteria make no other job")
+			require.Equal(r, job, s.submitNow(submission("k")), "the key names the same job, whatever the criteria")
 			require.Equal(r, "p99 < 1s", s.status(job).Criteria)
 		})
 	}

@@ -25,6 +25,8 @@ func (m *members) recordProfile(x *manager, hello *protocol.ManagerHello, now co
 		return
 	}
 	ms := incident.MillisOf
+	// Place identifies a manager's machine and address, so a manager with another Place is a standby that has taken
+	// over.
 	x.profile = &job.ManagerProfile{
 		Datacenter: incident.Datacenter{
 			Name: x.datacenter, Workers: hello.Workers, Cores: hello.Cores, Heartbeat: ms(hello.Heartbeat),

@@ -43,6 +43,7 @@ func TestARefusedSubmissionUsesNoBudget(t *testing.T) {
 				for _, key := range []string{"0", "1", "2"} {
 					require.NoError(r, submit(protocol.Submit{Key: key, Spec: goodJob()}, "ann"))
 				}
+				// g.taken describes what the gate has reserved for jobs.
 				before, config, limit := g.taken(), g.config, g.budgets.specs.limit
 				in, owner := protocol.Submit{Key: "3", Spec: goodJob()}, "ann"
 				in.Spec.Name = "another"

@@ -70,6 +70,7 @@ func (t *term) answerHello(from core.Address, in *protocol.ManagerHello, r rpc.R
 		r.Reply(answer)
 		return
 	}
+	// Promise writes the changes to the ledger and then calls the function. It fails at once if the ledger is failing.
 	err = t.writer.Promise(unstored, func() {
 		t.locked(func() {
 			x := t.members.find(in.Datacenter)
@@ -111,8 +112,10 @@ func (t *term) admitManager(
 	}
 	t.refreshLevels(now)
 	if x.level > backpressure.None {
-		t.upkeep.Notify() // a backpressure level that had expired applies again, and needs a new timer
+		// Wake the maintenance task: a backpressure level that had expired applies again, and needs a new timer.
+		t.upkeep.Notify()
 	}
+	// Earlier is how much longer the displaced managers of the datacenter may still respond to workers.
 	x.Earlier = max(x.earlier.Sub(now), 0)
 	answer.Incarnation, answer.Term, answer.Earlier = x.incarnation, x.Term, x.Earlier
 	answer.Adopt = t.requireAdoption(in.Datacenter, again)
@@ -127,12 +130,13 @@ func (t *term) admitManager(
 // manager must adopt first: the jobs that have not ended, or that still lack the datacenter's result. again means
 // that the same manager has registered again. Called under the lock.
 func (t *term) requireAdoption(datacenter string, again bool) (jobs []string) {
-	for _, d := range t.order {
+	for _, d := range t.order { // the drivers of all jobs, in the order of their acceptance
 		if !slices.Contains(d.Datacenters, datacenter) {
 			continue
 		}
 		view := d.view.Load()
 		isNew := !again && (view.Stage < job.Ended || slices.Contains(view.Awaited, datacenter))
+		// d.replaced has the datacenters with a new manager that the job has not been told about.
 		if !again && !isNew && !slices.Contains(d.replaced, datacenter) {
 			// The job has ended before the previous manager adopted it. The new manager must not wait for it.
 			d.unadopted = slices.DeleteFunc(d.unadopted, func(other string) bool { return other == datacenter })
@@ -168,7 +172,8 @@ func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Re
 		r.Fail(rpc.Errorf(rpc.NotFound, "datacenter %q has no manager of boot %d", in.Datacenter, in.Boot))
 		return
 	}
-	answer.Stops = t.unstoredStops()
+	answer.Stops = t.unstoredStops() // cancellations that managers must keep, because the ledger is failing
+	// Pulse gives the manager a reading of the gate's monotonic clock.
 	answer.Pulse = jobclock.Pulse{Source: t.boot + answer.Incarnation, At: t.env.Now()}
 	r.Reply(answer)
 }

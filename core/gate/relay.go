@@ -22,7 +22,7 @@ func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 		return
 	}
 	from := relayer{&t.services, r.Caller()}
-	var jobs []*driver // in the order in which they appear
+	var jobs []*driver // A driver is the task of one job. The jobs are in the order in which they appear.
 	var parts [][]accounting.Report
 	for i := range in.Reports {
 		source := stats.Source{Worker: in.Reports[i].Worker, Incarnation: in.Reports[i].Incarnation}
@@ -71,5 +71,7 @@ func (t *term) rejectUnknown(to relayer, report accounting.Report) {
 			Ended: true,
 		})
 	}
-	_ = t.writer.Promise(nil, func() { to.Reply(&marks) }) // on error, the workers resend the entries
+	// Promise calls the function once the ledger has stored all earlier changes. On error, the workers resend the
+	// entries.
+	_ = t.writer.Promise(nil, func() { to.Reply(&marks) })
 }

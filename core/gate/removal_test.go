@@ -44,8 +44,8 @@ func TestAGateForgetsAJobOnlyWhenItsRecordsAreRemoved(t *testing.T) {
 					require.NotContains(r, disk.Records(), "job/"+f.Job+"/state")
 				}
 			}
-			job := s.job().Job
-			s.end(job, "wf")
+			job := s.job().Job // submits a job, and waits until its attempts are open
+			s.end(job, "wf")   // reports the workflow as completed
 			s.sleep(2 * time.Second)
 			disk.Faults.Full = 1000 // of 1,000 writes, all find the disk full
 			s.sleep(10 * time.Second)

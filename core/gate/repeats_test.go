@@ -14,7 +14,7 @@ import (
 )
 
 // A manager repeats every request that got no response, also when the gate was restarted meanwhile. Each report must
-// take effect only once.
+// take effect only once. The stage s acts as both manager and client of the gate.
 func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
@@ -30,18 +30,18 @@ func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 				if reports == restarts {
 					s.gate.Restart()
 					s.sleep(time.Second)
-					s.register(7)
+					s.register(7) // the manager registers again, with its boot ID
 					s.subscribe(job)
 				}
 				report(true)
 			}
 			closing := s.closeOf(job, "wf")
-			twice(func(bool) { s.say(closing.Stream, 1, 0, 3) })
+			twice(func(bool) { s.say(closing.Stream, 1, 0, 3) }) // entry 1, with 3 requests
 			twice(func(bool) {
 				closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, closing)
 				require.NoError(r, err)
 				require.Equal(r, uint64(1), closed.At)
-				require.True(r, closed.Next)
+				require.True(r, closed.Next) // a successor may be requested
 			})
 			twice(func(bool) {
 				_, err := call[protocol.Taken](s, protocol.MethodStreamRefused, &protocol.Refused{
@@ -74,7 +74,7 @@ func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCompleted, s.status(job).State)
 			require.NotNil(r, s.final)
-			sum := s.final.Books.Sum
+			sum := s.final.Books.Sum // Books compares the planned arrivals with what was counted
 			require.Equal(r, stats.Counts{OK: 3}, sum.Applied)
 			require.Equal(r, stats.Counts{OK: 2}, sum.Refused)
 			require.Zero(r, sum.Unknown)

@@ -24,7 +24,7 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 	if t.writer, err = store.Claim(t.ctx, t.env, l); err != nil {
 		return err
 	}
-	if t.writer.Shared {
+	if t.writer.Shared { // Other gates may claim the ledger.
 		t.env.Note(fact.TermBegan{Token: t.writer.Token})
 	}
 	// Managers are numbered in order of registration, across restarts of the gate.
@@ -37,7 +37,7 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 	if !t.holdsLease() { // Another gate may have changed the jobs since they were read.
 		return errors.New("its lease has ended while it read the ledger")
 	}
-	t.boot = cmp.Or(all.Gate.Boot, t.boot)
+	t.boot = cmp.Or(all.Gate.Boot, t.boot) // Keep the previous gate's boot ID.
 	for _, stored := range all.Keys {
 		t.keys = append(t.keys, key{Key: stored, since: t.env.Now(), dropped: true})
 	}
@@ -85,7 +85,7 @@ func (t *term) restoreJob(found *store.Found) error {
 		d.specBytes = 0
 	} else {
 		t.budgets.restoreJob(d.specBytes)
-		if j.Involved() {
+		if j.Involved() { // Some manager may have allocated cores for the job.
 			t.queue.Restore(&d.Job)
 		}
 	}
@@ -110,8 +110,9 @@ func (t *term) keepUnreadable(found *store.Found, err error) {
 
 // restoreLeaders reads from the ledger which manager led each datacenter. That manager keeps its state, and gets time
 // to register again before a standby may lead. The record of a datacenter that no job needs is deleted, unless an
-// unreadable job might need it.
+// unreadable job might need it. An ended job still needs the datacenters whose results it lacks (Job.Lacks).
 func (t *term) restoreLeaders(leaders map[string]*store.Leader) {
+	// before has the datacenters that the ledger listed when this gate began to lead.
 	t.members.before, t.members.began = slices.Sorted(maps.Keys(leaders)), t.env.Now()
 	for _, datacenter := range t.members.before {
 		needed := len(t.unreadable) > 0 || slices.ContainsFunc(t.order, func(d *driver) bool {

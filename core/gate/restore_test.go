@@ -25,8 +25,9 @@ import (
 )
 
 // The tests of this file run a gate with a ledger on a simulated disk. The fixture stage (node_test.go) acts as its
-// manager and its client; the argument of s.register is the boot id of the manager's process. Faults.Full is a rate per
-// 1,000 writes, so 1000 makes every write fail.
+// manager and its client: s.job submits a job and waits until it runs, s.end completes a workflow, and s.state reports
+// the end of a workflow in a given state. The argument of s.register is the boot id of the manager's process.
+// Faults.Full is a rate per 1,000 writes, so 1000 makes every write fail.
 func TestAGateThatCannotWriteTakesNoJobsUntilItCan(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		disk := &memory.Disk{}
@@ -222,7 +223,7 @@ func TestARestartedGateContinuesFromTheLastCheckpoint(t *testing.T) {
 			s.job()
 			second := s.submit("second", func(*protocol.JobSpec) {}).Job
 			third := s.submit("third", func(*protocol.JobSpec) {}).Job
-			require.Equal(r, uint32(2), s.status(third).Place)
+			require.Equal(r, uint32(2), s.status(third).Place) // the position in the queue
 			s.cancel(second)
 			s.sleep(2 * time.Second)
 			require.Equal(r, uint32(1), s.status(third).Place)
@@ -426,7 +427,7 @@ func TestAJobForAllDatacentersWaitsForTheDatacentersInTheLedger(t *testing.T) {
 						_, err = call[protocol.Submitted](s, protocol.MethodSubmit, submit)
 					}
 				}
-				require.Greater(r, waited, 7*time.Second, "the time to replace a dead connection")
+				require.Greater(r, waited, 7*time.Second, "a manager needs 7 s to replace a dead connection")
 			}
 			_, err = call[protocol.Submitted](s, protocol.MethodSubmit, submit)
 			require.NoError(r, err)
@@ -440,6 +441,7 @@ func TestAJobForAllDatacentersWaitsForTheDatacentersInTheLedger(t *testing.T) {
 func TestARestartedGateKnowsWhichManagerLeads(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		playOn(r, &memory.Disk{}, nil, func(s *stage) {
+			// place identifies the manager's machine and address.
 			registerAt := func(place string, boot uint64) protocol.GateHello {
 				hello, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &protocol.ManagerHello{
 					Datacenter: "dc", Boot: boot, Cores: 4, Edition: protocol.Edition, Place: place,
@@ -455,7 +457,7 @@ func TestARestartedGateKnowsWhichManagerLeads(t *testing.T) {
 			s.sleep(time.Second)
 			s.gate.Restart()
 			s.sleep(time.Second)
-			require.True(r, registerAt("second", 2).Standby, "the first one may still answer its workers")
+			require.True(r, registerAt("second", 2).Standby, "the first manager may still serve its workers")
 			require.False(r, registerAt("first", 1).Standby)
 		})
 	})

@@ -45,6 +45,7 @@ func (r *rules) beliefs() {
 	e := &r.calls.Evidence
 	for _, x := range r.t.members.managers {
 		peer := e.Peer(x.Boot)
+		// Heard is the claim that the manager has called at this time.
 		e.BelievesUpTo(peer, duty.Heard, int64(x.lastMessage))
 		e.Believes(peer, duty.Leaving, x.leaving)
 	}
@@ -91,7 +92,7 @@ func (r *rules) check() {
 		}
 	}
 	t, active, bytes := r.t, 0, 0
-	for _, d := range t.order {
+	for _, d := range t.order { // all jobs, in the order of their acceptance
 		active, bytes = active+min(d.specBytes, 1), bytes+d.specBytes
 	}
 	if used := t.budgets.specs.used.Load(); active != t.budgets.active || int64(bytes) != used {

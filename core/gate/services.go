@@ -77,6 +77,7 @@ func (s *services) callManager(
 			return errNoManager
 		}
 		if method == protocol.MethodAdopt {
+			// Preload sends the large parts ahead. Their transfer does not count toward the call's timeout.
 			timed, cancel, err := s.node.Preload(ctx, x.address, core.High, largePartsOf(request())...)
 			defer cancel()
 			if err != nil {
@@ -110,6 +111,7 @@ type asker interface {
 
 // deny responds that there is no such job, once it is certain that no other gate leads.
 func (s *services) deny(id string, to asker) {
+	// Promise calls the function once the ledger has confirmed this gate's claim, or fails if the ledger is failing.
 	if err := s.writer.Promise(nil, func() { to.Fail(rpc.Errorf(rpc.NotFound, "job %q", id)) }); err != nil {
 		to.Fail(err)
 	}

@@ -38,6 +38,8 @@ type starter struct {
 // beginStart queues a start, and starts its task.
 func beginStart(h *handle, start *job.Start, restoredAt core.Instant) {
 	s := &starter{handle: h, start: start, wake: h.env.NewSignal(), restoredAt: restoredAt}
+	// The start is queued under the name and the position (Nth) of its first workflow. start.Involved says that
+	// managers may already have allocated cores for it, at the request of the previous gate.
 	s.queued = &queue.Start{
 		Job: &h.Job, Workflow: h.view.Load().Spec.Workflows[start.Workflows[0]].Name, Nth: start.Workflows[0],
 		Cores: start.Cores, HoldsCores: start.Involved, Wake: s.wake.Notify,
@@ -60,6 +62,7 @@ func (s *starter) run() {
 	}
 }
 
+// isActive reports whether the job may still start workflows. The context s.life ends when the gate forgets the job.
 func (s *starter) isActive() bool { return s.view.Load().Stage == job.Active && s.life.Err() == nil }
 
 // requestSplit asks a datacenter's manager until it responds or refuses permanently. A datacenter that is absent or has
@@ -145,7 +148,7 @@ func (s *starter) wait(place uint32, why string, missing bool) {
 
 func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*protocol.Split, error) {
 	var accepts bool
-	s.locked(func() { accepts = s.members.room(datacenter, s.env.Now()).There })
+	s.locked(func() { accepts = s.members.room(datacenter, s.env.Now()).There }) // There: its manager accepts work
 	if !accepts {
 		return nil, errNoManager
 	}

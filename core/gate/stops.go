@@ -72,7 +72,8 @@ func (c *Config) stopOwner(o owner) *stops.Owner {
 	return &stops.Owner{Client: o.client, Group: c.groupOf(o)}
 }
 
-// cancel handles a client's cancellation. A gate that does not lead cannot confirm it, but passes it on.
+// cancel handles a client's cancellation. A gate that does not lead cannot confirm it. It passes the order on, and
+// responds with the error of a standby (standsBy).
 func (g *Gate) cancel(from core.Address, in *protocol.Cancel, r rpc.Responder) {
 	if t := g.leading(); t != nil {
 		t.cancelJob(from, in, r)
@@ -114,6 +115,7 @@ func (g *Gate) answerStatus(_ core.Address, in *protocol.StatusRequest, r rpc.Re
 		t.answerStatus(in, sums, r)
 		return
 	}
+	// Leave out the totals that the client may not see. ShareLook is the permission to view the jobs of other clients.
 	sums = slices.DeleteFunc(sums, func(s measured.Interim) bool {
 		return g.config.permit(owner{s.Client, s.Group}, r.Peer(), ShareLook) != nil
 	})

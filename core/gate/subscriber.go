@@ -35,7 +35,7 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 	after = min(after, h.job.Accounting().Pushes.Last())
 	for _, s := range h.feed.subscriptions {
 		if s.client == client {
-			h.rules.subscribed(s, after)
+			h.rules.subscribed(s, after) // informs the invariant checks of a simulation
 			s.sent = after
 			s.epoch++
 			s.signal.Notify()
@@ -71,7 +71,7 @@ func (s subscriber) run() {
 	h, failed := s.h, 0
 	h.budgets.subscribers.Add(1)
 	defer h.budgets.subscribers.Add(-1)
-	for h.life.Err() == nil {
+	for h.life.Err() == nil { // life is a context that ends when the gate forgets the job
 		batch, epoch, dropped := s.next()
 		if dropped {
 			return

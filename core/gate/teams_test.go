@@ -70,6 +70,7 @@ func TestAJobStaysWithItsTeam(t *testing.T) {
 		d := submit("tom")
 		policy["tom"] = "ads"
 		for client, allowed := range map[string]bool{"tom": true, "ann": true, "eva": false} {
+			// ShareCancel is the level of access that lets a client cancel another client's job.
 			err := g.config.permit(d.owner, &core.Peer{Name: client, Role: "client"}, ShareCancel)
 			require.Equal(r, allowed, err == nil, client)
 		}
@@ -81,11 +82,11 @@ func TestAJobStaysWithItsTeam(t *testing.T) {
 
 		faster := goodJob()
 		faster.Workflows[0].Plan.Changes = []load.Change{{Rate: load.PerSecond(21)}}
-		require.ErrorIs(r, g.admitChange(d, &faster), rpc.NotPermitted, "the budget is still that of shop")
+		require.ErrorIs(r, g.admitChange(d, &faster), rpc.NotPermitted, "shop's rate limit still applies")
 
 		var stored job.Plan
 		encoded := wire.Marshal(&job.Plan{Owner: d.owner.client, Team: d.owner.team})
 		require.NoError(r, wire.UnmarshalStored(encoded, &stored))
-		require.Equal(r, "shop", g.newDriver(d.ID, &stored, d.now()).Group, "at the next gate")
+		require.Equal(r, "shop", g.newDriver(d.ID, &stored, d.now()).Group, "a restored job keeps its team")
 	})
 }

@@ -30,9 +30,9 @@ func TestWorkflowsThatDoNotWaitForEachOtherStartTogether(t *testing.T) {
 			s.observe = func(any) { s.full = len(s.dispatched) >= 2 } // The datacenter refuses the third.
 			job := s.parallel(1, 2, 1)
 			s.observe = nil
-			require.Equal(r, "b", s.dispatched[0].Workflow.Name, "it needs cores of its own")
+			require.Equal(r, "b", s.dispatched[0].Workflow.Name, "b needs cores of its own, so it goes first")
 			for _, w := range s.status(job).Workflows {
-				require.Equal(r, protocol.WorkflowDispatched, w.State, "%s waits for the last one", w.Name)
+				require.Equal(r, protocol.WorkflowDispatched, w.State, "%s must wait for the refused workflow", w.Name)
 			}
 			s.full = false
 			s.beat(2 * time.Second)

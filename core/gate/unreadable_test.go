@@ -36,7 +36,7 @@ func TestWhatAJobDidIsKeptForAGateThatCanReadIt(t *testing.T) {
 		disk := &memory.Disk{}
 		playOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			job := s.job().Job
-			term := s.register(7).Term
+			term := s.register(7).Term // registers a manager with the boot ID 7
 			record := "job/" + job + check.Draw(r, "unreadable is", "/plan", "/state")
 			readable := s.restartWith(disk, record, "?")
 			require.Equal(r, term, s.register(7).Term, "otherwise the manager forgets its jobs")

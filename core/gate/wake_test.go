@@ -20,7 +20,9 @@ import (
 // A queued workflow also polls its datacenters every second, which would hide a missing notification.
 //
 // The tests of this file use the stage of node_test.go: a gate, and a scripted peer that acts as manager and client.
-// s.register(7) registers the manager with the boot ID 7, and s.say sends one entry of a worker's statistics.
+// playExact runs a script once, without delays of tasks. s.register(7) registers the manager with the boot ID 7, and
+// s.say sends one entry of a worker's statistics. s.before runs before the client responds to the next pushes. A moment
+// is long enough for a few messages to arrive.
 func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 	beat := func(s *stage, cores, free uint32) {
 		in := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: cores, Free: free}
@@ -108,11 +110,11 @@ func TestALevelAppliesAtOnceAndExpiresWithItsManager(t *testing.T) {
 		s.sleep(3*time.Second - 4*moment)
 		require.Len(r, s.pushed, before)
 		s.sleep(4 * moment)
-		require.Len(r, s.pushed, before+1, "the window that was held")
+		require.Len(r, s.pushed, before+1, "the window that REJECT held back is pushed")
 
 		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject})
 		s.register(8)
-		require.Equal(r, backpressure.None, s.status(job).Level, "a new manager has none")
+		require.Equal(r, backpressure.None, s.status(job).Level, "a new manager starts without backpressure")
 		require.Len(r, roletest.Facts[fact.Level](&s.seen), 8, "four changes of each job")
 	})
 }
@@ -149,7 +151,7 @@ func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
 			},
 		})
 		require.Equal(r, []uint64{3, 1}, []uint64{s.status(a).Totals.OK, s.status(b).Totals.OK})
-		require.EqualValues(r, 1, s.status(a).Version, "all its entries are one merge")
+		require.EqualValues(r, 1, s.status(a).Version, "a job's entries in one relay are merged in one step")
 		taken := roletest.Facts[fact.WindowTaken](&s.seen)
 		require.Len(r, taken, 1)
 		require.Equal(r, b, taken[0].Job)

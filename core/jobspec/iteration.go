@@ -31,6 +31,7 @@ func checkIteration(at string, w *protocol.WorkflowSpec) error {
 		}
 		return nil
 	}
+	// Once: each row may be used only once. Uncounted: the number of iterations depends on the target's speed.
 	if !table.IsZero() && table.Once && w.Plan.Uncounted() {
 		return errorAt(at+".data.repeat", "with users, nobody knows how many rows they need: give their iterations, "+
 			"or let the rows repeat")
@@ -47,6 +48,7 @@ func CheckRows(plan load.Plan, iteration *load.Iteration) error {
 	if iteration == nil || plan.Closed && iteration.RowPerUser() {
 		return nil
 	}
+	// plan.First is the number of the first arrival, which is not 0 if the job continues the rows of an earlier job.
 	if n, table := plan.First+plan.Arrivals(), &iteration.Rows; !table.IsZero() && table.Once && n > table.Count {
 		return fmt.Errorf("only %d of %d iterations would have a row", table.Count, n)
 	}

@@ -24,7 +24,7 @@ func LoadDuration(workflows []protocol.WorkflowSpec) time.Duration {
 
 // Cores returns how many cores a valid job needs at once in each datacenter, if all of its workflows keep to their
 // plans. The callback returns how many cores one workflow needs.
-func Cores(workflows []protocol.WorkflowSpec, of func(*protocol.WorkflowSpec) uint32) (highest uint32) {
+func Cores(workflows []protocol.WorkflowSpec, coresOf func(*protocol.WorkflowSpec) uint32) (highest uint32) {
 	o, err := orderOf(workflows)
 	if err != nil {
 		return 0 // the job is not valid
@@ -33,7 +33,7 @@ func Cores(workflows []protocol.WorkflowSpec, of func(*protocol.WorkflowSpec) ui
 		start, sum := o.ends[i]-workflows[i].Plan.Duration, uint32(0)
 		for k := range workflows {
 			if o.ends[k]-workflows[k].Plan.Duration <= start && start < o.ends[k] {
-				sum += of(&workflows[k])
+				sum += coresOf(&workflows[k])
 			}
 		}
 		highest = max(highest, sum)
@@ -124,7 +124,7 @@ func (o *order) checkPlaceholders() error {
 			}
 			continue
 		}
-		if t.ReadsWithValues() {
+		if t.ReadsWithValues() { // whether its checks or provided values have placeholders
 			return errorAt(workflowField(i), "a check or a provided value has a placeholder, which would be taken as "+
 				"text: submit the job with the same version of windtunnel as the gate has")
 		}
@@ -201,7 +201,7 @@ func (o *order) unprovided(i int, placeholder string) string {
 		return fmt.Sprintf("no workflow is called %q", workflow) + literal
 	case !o.before[i][k]:
 		return fmt.Sprintf("workflow %q does not complete before this one: name it in after", workflow)
-	case CountedValue(value):
+	case CountedValue(value): // "sent", "ok" or "failed", which every workflow provides
 		return ""
 	}
 	provided := func(p load.Provide) bool { return p.Name == value }

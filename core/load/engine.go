@@ -36,7 +36,7 @@ const (
 // Assignment is the load that one worker runs for a workflow. The worker's part of the workflow is called a shard, and
 // each run of a shard an attempt.
 type Assignment struct {
-	Stream stats.Stream // identifies the attempt, for taps and logs
+	Stream stats.Stream // identifies the attempt in logs, and to a Tap, which observes what an engine really sends
 	Plan   Plan         // the shard's part of the workflow's plan
 	Target Target
 	// Start is when the attempt starts, on this node's monotonic clock; it corresponds to the instant From of the
@@ -73,7 +73,7 @@ type Assignment struct {
 func (a Assignment) Pacer() *Pacer {
 	p := NewPacer(a.Plan, a.Start.Add(-a.From))
 	p.Skip(a.Plan.Before(a.From))
-	p.of = &a
+	p.of = &a // the assignment whose Changes the pacer follows
 	return p
 }
 

@@ -34,7 +34,7 @@ func Example() {
 // An engine records into a Tally, and the worker drains it at the end of each window.
 func ExampleTally() {
 	var tally load.Tally
-	tally.Released(2)
+	tally.Released(2) // two requests have started
 	tally.Done(load.Sample{Sent: core.Instant(time.Millisecond), End: core.Instant(5 * time.Millisecond)})
 
 	var window stats.Tally

@@ -30,7 +30,7 @@ func TestATargetThatGrowsBeyondItsBoundsIsCutOffThere(t *testing.T) {
 	require.ErrorContains(t, filled.Validate(), "url")
 	require.Less(t, len(filled.URL), load.MaxURL+load.MaxValue+20)
 	require.Less(t, len(filled.Headers[0].Value), load.MaxHeader+load.MaxValue+1)
-	require.Greater(t, len(filled.Body), load.MaxBody, "so that it is refused")
+	require.Greater(t, len(filled.Body), load.MaxBody, "the body must stay too long, so that it is refused")
 	require.Less(t, len(filled.Body), load.MaxBody+load.MaxValue+1)
 }
 

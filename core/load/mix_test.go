@@ -14,11 +14,11 @@ import (
 func TestWorkflowsThatShareAPlanHaveExactlyItsArrivals(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := smallPlans().Draw(t, "plan")
-		of := weights().Draw(t, "weights")
-		workflows, err := p.Mix(of)
+		mix := weights().Draw(t, "weights")
+		workflows, err := p.Mix(mix)
 		require.NoError(t, err)
 		sum := uint32(0)
-		for _, w := range of {
+		for _, w := range mix {
 			sum += w
 		}
 		var union []time.Duration
@@ -36,13 +36,13 @@ func TestWorkflowsThatShareAPlanHaveExactlyItsArrivals(t *testing.T) {
 				}
 			}
 			for n := range w.Arrivals() {
-				require.Contains(t, numbers, n, "a workflow counts its own arrivals")
+				require.Contains(t, numbers, n, "each workflow numbers its arrivals from 0")
 			}
 			require.Len(t, numbers, int(w.Arrivals()))
 			half := p.Due(p.Duration / 2)
-			require.InDelta(t, float64(half)*float64(of[i])/float64(sum), float64(w.Due(p.Duration/2)), 6)
+			require.InDelta(t, float64(half)*float64(mix[i])/float64(sum), float64(w.Due(p.Duration/2)), 6)
 			part, whole := w.Weight()
-			require.Equal(t, uint64(of[i])*whole, part*uint64(sum))
+			require.Equal(t, uint64(mix[i])*whole, part*uint64(sum))
 		}
 		slices.Sort(union)
 		require.Equal(t, instants(p), append([]time.Duration{}, union...))
@@ -75,8 +75,9 @@ func TestWorkflowsShareUsersByWeight(t *testing.T) {
 	}
 	require.Equal(t, []uint64{7, 2, 1}, users)
 	require.Equal(t, []uint64{14, 4, 2}, arrivals)
+	// A Crowd decides when the users start their iterations.
 	turns := load.Assignment{Plan: parts[1], Target: load.Target{}}.Crowd()
 	for n := range uint64(2) {
-		require.Equal(t, n, turns.Take().Number, "a workflow counts its own iterations")
+		require.Equal(t, n, turns.Take().Number, "each workflow numbers its iterations from 0")
 	}
 }

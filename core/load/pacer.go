@@ -19,7 +19,7 @@ type Pacer struct {
 	next     uint64 // index of the next arrival
 	total    uint64 // number of arrivals in the plan
 
-	of      *Assignment   // the assignment that is paced; it supplies Changes and Ahead
+	of      *Assignment   // the assignment that is paced; its function Changes returns the changes of the plan
 	elapsed time.Duration // time since start at the last call of Due
 }
 
@@ -72,7 +72,9 @@ func (p *Pacer) At() core.Instant {
 	return p.start.Add(p.schedule.at(p.next))
 }
 
-// Number returns the number of the next arrival in the whole plan: see Plan.Number. An arrival must be left.
+// Number returns the number of the next arrival in the whole plan: see Plan.Number. An arrival must be left. Number
+// adds Assignment.Ahead, the arrivals that earlier attempts may have sent beyond the plan, so that no number is used
+// twice.
 func (p *Pacer) Number() uint64 { return p.schedule.plan.Number(p.next + p.of.Ahead) }
 
 // Wait returns the time from now until Due is to be called again: until the next arrival is due, or less if the plan

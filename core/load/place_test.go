@@ -6,8 +6,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// awkward looks up the values of placeholders. The values have characters that XML, JSON or other formats must escape.
-func awkward(name string) (Value, bool) {
+// lookUpSpecialChars looks up the values of placeholders. The values have characters that XML, JSON or other formats
+// must escape.
+func lookUpSpecialChars(name string) (Value, bool) {
 	value, ok := map[string]string{"v": `a/b~<&"'.`, "n": " +12.50", "zip": "007", "end": "]]>"}[name]
 	return Value{Value: value}, ok
 }
@@ -29,13 +30,15 @@ func TestPlaceholdersInABodyAreEscapedForTheSurroundingSyntax(t *testing.T) {
 		if c.kind != "" {
 			target.Headers = []Header{{"Content-Type", c.kind}}
 		}
-		filled, missing := target.FillStep(awkward)
+		// FillStep replaces the placeholders. missing is the first placeholder that it could not replace.
+		filled, missing := target.FillStep(lookUpSpecialChars)
 		require.Empty(t, missing)
 		require.Equal(t, c.want, string(filled.Body))
 	}
-	_, missing := Target{Body: []byte("${zip|number}")}.FillStep(awkward)
+	_, missing := Target{Body: []byte("${zip|number}")}.FillStep(lookUpSpecialChars)
 	require.Equal(t, "zip|number", missing)
-	price, _ := Value{Name: "price", Value: "${n|number}"}.Define(awkward)
+	// Define evaluates a value whose text has placeholders.
+	price, _ := Value{Name: "price", Value: "${n|number}"}.Define(lookUpSpecialChars)
 	require.Equal(t, Value{Name: "price", Value: "12.50", JSON: true}, price)
 }
 
@@ -43,14 +46,15 @@ func TestPlaceholdersInChecksAndSelectorsAreEscapedForTheirSyntax(t *testing.T) 
 	written := Target{
 		Headers: []Header{{"Authorization", "Basic ann:${zip}"}},
 		Checks:  []Check{{Kind: CheckMatches, Want: "^${v}$"}, {Kind: CheckJSON, Name: "/${v}", Want: "${v}"}},
+		// Each Provide selects a value to extract from the response.
 		Provide: []Provide{{Path: `$[?@.a == ${v} || @.b == '${v}' || @.c == ${n|number}]`}, {Pattern: "${!v}"}},
 	}
-	filled, missing := written.FillStep(awkward)
+	filled, missing := written.FillStep(lookUpSpecialChars)
 	require.Empty(t, missing)
 	require.Equal(t, "Basic YW5uOjAwNw==", filled.Headers[0].Value)
 	require.Equal(t, `^a/b~<&"'\.$`, filled.Checks[0].Want)
 	require.Equal(t, []string{`/a~1b~0<&"'.`, `a/b~<&"'.`}, []string{filled.Checks[1].Name, filled.Checks[1].Want})
-	require.Equal(t, written.Checks[0].Failure(), filled.Checks[0].Failure(), "all values have the same cause")
+	require.Equal(t, written.Checks[0].Failure(), filled.Checks[0].Failure(), "the failure text has no values")
 	require.Equal(t, `$[?@.a == "a/b~<&\"'." || @.b == 'a/b~<&"\'.' || @.c == 12.50]`, filled.Provide[0].Path)
 	require.NoError(t, filled.Provide[0].validateSyntax())
 	require.Equal(t, "${v}", filled.Provide[1].Pattern)

@@ -154,6 +154,7 @@ func TestPlanOutOfBoundsNamesItsField(t *testing.T) {
 		{"duration", func(p *load.Plan) { p.Duration = load.MaxDuration + 1 }},
 		{"shares", func(p *load.Plan) { p.Shares = make([]load.Share, load.MaxShares+1) }},
 		{"share.of", func(p *load.Plan) { p.Shares = []load.Share{{}} }},
+		// A Share has the arrivals First to First+Width-1 in each round of Of arrivals.
 		{"share", func(p *load.Plan) { p.Shares = []load.Share{{First: 0, Width: 0, Of: 1}} }},
 		{"share", func(p *load.Plan) { p.Shares = []load.Share{{First: 1<<32 - 1, Width: 2, Of: 2}} }},
 	} {

@@ -16,7 +16,7 @@ func TestRandomArrivalsAreAPoissonProcess(t *testing.T) {
 	const perPeriod, periods = 50, 2000
 	for seed := range uint64(5) {
 		p := load.Plan{Rate: load.PerSecond(perPeriod), Duration: periods * time.Second, Seed: seed + 1}
-		require.EqualValues(t, perPeriod*periods, p.Arrivals(), "the total is that of the rate")
+		require.EqualValues(t, perPeriod*periods, p.Arrivals(), "the total is the rate times the duration")
 		var all []time.Duration
 		for pacer := load.NewPacer(p, 0); !pacer.Finished(); {
 			all = append(all, time.Duration(pacer.Take()))
@@ -44,6 +44,7 @@ func TestCountsOfLongPeriodsHaveThePoissonVariance(t *testing.T) {
 		mean, variance := 0.0, 0.0
 		for seed := range uint64(seeds) {
 			p := load.Plan{Rate: load.PerSecond(rate), Duration: 2 * time.Second, Seed: seed + 1}
+			// Before counts the arrivals of the first second.
 			off := (float64(p.Before(time.Second)) - float64(rate)) / math.Sqrt(float64(rate)/2)
 			mean += off / seeds
 			variance += off * off / seeds

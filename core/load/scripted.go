@@ -160,7 +160,7 @@ func (r *play) send(planned, sent, now core.Instant) (sample Sample, pending boo
 	r.to.Released(1)
 	if to, ok := r.to.(RequestRecorder); ok {
 		to.Sending("")
-		sample.Counted = true
+		sample.Counted = true // it was counted when it was sent
 	}
 	return sample, true
 }

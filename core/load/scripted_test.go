@@ -54,7 +54,7 @@ func TestScriptedEngineExecutesEveryArrivalAtItsInstant(t *testing.T) {
 		require.LessOrEqual(t, s.End, l.doneAt[i], "recorded before it ended")
 		require.LessOrEqual(t, l.doneAt[i].Sub(s.End), 50*ms, "recorded more than a step later")
 	}
-	require.Less(t, w.sleeps, 250, "a batch a step, not a timer a request")
+	require.Less(t, w.sleeps, 250, "the engine must sleep once per batch, not once per request")
 }
 
 func TestStallShowsInLatencyAndAsSaturation(t *testing.T) {
@@ -71,12 +71,12 @@ func TestStallShowsInLatencyAndAsSaturation(t *testing.T) {
 			over++
 		}
 	}
-	require.Equal(t, 201, over, "all that were sent in the stall's first two seconds")
+	require.Equal(t, 201, over, "the requests of the stall's first two seconds take over 1 s")
 
 	a.MaxInFlight = 50
 	l, err = play(t, newWorld(1), stall, a)
 	require.NoError(t, err)
-	require.Equal(t, 251, l.notStarted, "of 301 that came until the first late answer, 50 found a place")
+	require.Equal(t, 251, l.notStarted, "of the 301 arrivals during the stall, only 50 can be in flight")
 	require.Equal(t, 749, l.count(stats.OK))
 }
 
@@ -93,6 +93,7 @@ func TestAnswersAfterTheTimeoutAreUnknown(t *testing.T) {
 	require.Equal(t, 100, l.count(stats.Unknown))
 }
 
+// Script.Failed and Script.Unknown are the numbers of requests, out of 10,000, that fail and that get no response.
 func TestScriptDrawsFailuresInProportion(t *testing.T) {
 	need.Long(t)
 	script := load.Script{Latency: ms, Tail: ms, Failed: 1000, Unknown: 500}
@@ -152,7 +153,7 @@ func TestEngineStopsAtOnceWithoutDrain(t *testing.T) {
 	l, err := playUnder(t, ctx, w, load.Script{Latency: 500 * ms}, assignment(100, 10*time.Second))
 	require.ErrorIs(t, err, context.Canceled)
 	require.Equal(t, core.Instant(1010*ms), w.now)
-	require.Equal(t, 52, l.count(stats.OK), "what had ended by then is answered")
+	require.Equal(t, 52, l.count(stats.OK), "requests that ended before the cancellation count as OK")
 	require.Equal(t, 49, l.count(stats.Interrupted))
 }
 
@@ -171,7 +172,7 @@ func TestAssignmentGateIsCalledInTheStepThatSendsRequests(t *testing.T) {
 	}
 	l := &log{now: w.Now}
 	e, err := load.NewScripted(load.ScriptedConfig{Tap: tapFunc{l, func(now core.Instant) {
-		require.Equal(t, checkedAt, now, "released in another step than the one that asked")
+		require.Equal(t, checkedAt, now, "requests must be sent in the step that called Gate")
 	}}})
 	require.NoError(t, err)
 	require.ErrorIs(t, e.Run(context.Background(), w, a, l.recorder()), cutOff)
@@ -228,7 +229,7 @@ func TestAPausedNodeSendsLateAndRecordsTheSendLag(t *testing.T) {
 	l, err := play(t, w, load.Script{Latency: 100 * ms}, a)
 	require.NoError(t, err)
 	require.Equal(t, 1000, len(l.samples)+l.notStarted)
-	require.Positive(t, l.notStarted, "500 arrivals in one burst are over 300 in flight")
+	require.Positive(t, l.notStarted, "a burst of 500 arrivals exceeds the limit of 300 in flight")
 	late := 0
 	for _, s := range l.samples {
 		require.GreaterOrEqual(t, s.Measured().SendLag, time.Duration(0))

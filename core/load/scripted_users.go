@@ -12,7 +12,8 @@ import (
 const minIteration = time.Millisecond
 
 // runUsers simulates a closed plan: a number of users, each of which starts its next iteration only after its previous
-// iteration has ended. The Crowd decides when the iterations start.
+// iteration has ended. r is one run of the scripted engine. The Crowd has its users, and decides when their iterations
+// start.
 func (r *play) runUsers(ctx context.Context) error {
 	crowd := r.a.Crowd()
 	for {

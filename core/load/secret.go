@@ -59,7 +59,8 @@ func (t Target) Message() redact.Message {
 	return m
 }
 
-// credentials returns the target's secrets, and the credentials that its requests have as literal text.
+// credentials returns the target's secrets, and the credentials that its requests have as literal text. Learn and
+// LearnMessage of redact.Secrets search their argument for credentials, and remember them.
 func (t Target) credentials() *redact.Secrets {
 	all := t.declared()
 	for _, r := range t.Requests() {
@@ -211,7 +212,7 @@ func (r *redactingRecorder) secretsOf(values ValueSource, e *Exchange) *redact.S
 			all.LearnValue(v.Name, v.Value)
 		})
 	}
-	for ; e != nil; e = e.Before {
+	for ; e != nil; e = e.Before { // Before is the previous exchange in a chain of redirects.
 		request, response := e.messages()
 		all.LearnMessage(request)
 		all.LearnMessage(response)

@@ -61,12 +61,12 @@ func (t *Tally) Released(n int) { t.position.Add(uint64(n)) }
 // NotStarted implements Recorder.
 func (t *Tally) NotStarted(n int) {
 	t.position.Add(uint64(n))
-	of := measuredFully
+	sampleClass := measuredFully
 	if t.Now != nil && t.Now() < t.WarmUpEnd {
-		of = inWarmUp
+		sampleClass = inWarmUp
 	}
 	s := t.lock()
-	s.tallies[of].NotSent(stats.NotStarted, uint64(n))
+	s.tallies[sampleClass].NotSent(stats.NotStarted, uint64(n))
 	s.mu.Unlock()
 }
 
@@ -77,7 +77,7 @@ func (t *Tally) Done(sample Sample) {
 	s := t.lock()
 	to := &s.tallies[t.classOf(&sample)]
 	to.Sent(measured)
-	if sample.Active > 0 {
+	if sample.Active > 0 { // the duration of an iteration without its pauses
 		to.Active(sample.Active)
 	}
 	s.mu.Unlock()
@@ -119,7 +119,7 @@ func (t *Tally) Request(sample Sample) {
 	t.explain("", &sample)
 }
 
-// Active implements RequestRecorder.
+// Active implements RequestRecorder. d is the duration of an iteration without its pauses.
 func (t *Tally) Active(d time.Duration) {
 	s := t.lock()
 	s.tallies[measuredFully].Active(d)
@@ -160,8 +160,8 @@ func (t *Tally) Drain(into *stats.Tally) (position uint64, ok bool) {
 			continue
 		}
 		s.mu.Lock()
-		for of := range classes {
-			ok = of.move(&s.tallies[of], into) && ok
+		for c := range classes {
+			ok = c.move(&s.tallies[c], into) && ok
 		}
 		s.mu.Unlock()
 	}

@@ -23,7 +23,7 @@ const minTimedFailure = time.Second
 
 func (t *Tally) classOf(s *Sample) class {
 	switch {
-	case t.Now == nil:
+	case t.Now == nil: // a tally without a clock measures all requests
 		return measuredFully
 	case s.Planned < t.WarmUpEnd:
 		return inWarmUp
@@ -39,7 +39,7 @@ func (c class) move(from, into *stats.Tally) bool {
 	switch {
 	case from.IsZero() && len(from.Failures) == 0:
 		return true
-	case c == inWarmUp:
+	case c == inWarmUp: // Measured is the part of a tally by which the target is judged.
 		from.Measured = &stats.Tally{}
 	case c == withoutTime:
 		from.Measured = withoutResponseTimes(from)

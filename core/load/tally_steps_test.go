@@ -42,9 +42,9 @@ func TestTheRequestsOfAnIterationAreCountedApartFromIt(t *testing.T) {
 	require.Equal(t, "login", got.Steps[0].Name)
 	require.Equal(t, stats.Counts{Started: 1}, got.Steps[0].Counts)
 
-	tally.Request(load.Sample{Counted: true, Sent: 1, End: 4, Status: 200})
+	tally.Request(load.Sample{Counted: true, Sent: 1, End: 4, Status: 200}) // Counted: by Sending, above
 	tally.Request(load.Sample{Sent: 4, End: 9, Outcome: stats.Failed, Status: 500})
-	tally.Active(8)
+	tally.Active(8) // the duration of an iteration without its pauses
 	tally.Drain(&got)
 	require.Equal(t, stats.Counts{Started: 2}, got.Counts, "each is started once, and no iteration has ended")
 	require.Equal(t, stats.Counts{OK: 1, Failed: 1}, got.Requests.Counts)

@@ -23,7 +23,7 @@ func TestTallyLosesNothingWithConcurrentRecordsAndDrains(t *testing.T) {
 					tally.NotStarted(1)
 					continue
 				}
-				tally.Released(1)
+				tally.Released(1) // advances the position in the plan that Drain returns
 				sent := core.Instant(i + g)
 				tally.Done(load.Sample{Sent: sent, End: sent + 5, Outcome: stats.Outcome(i % 3)})
 			}

@@ -29,8 +29,8 @@ const (
 	MaxHosts = 16
 )
 
-// Target is the request that is sent for every arrival of a plan, with nothing added, or an Iteration of requests.
-// Engines without HTTP use Timeout and ignore the rest.
+// Target is the request that is sent for every arrival of a plan, with nothing added, or an Iteration of requests. Load
+// engines without HTTP use Timeout and ignore the rest.
 type Target struct {
 	Method  string // "GET"
 	URL     string // absolute, http or https, as users write it: see ParseURL

@@ -81,7 +81,7 @@ func TestTargetOutOfBoundsNamesItsField(t *testing.T) {
 		require.Equal(t, c.field, wrong.Field)
 		require.NotContains(t, err.Error(), "secret")
 		require.NotContains(t, err.Error(), "\n")
-		require.Less(t, len(err.Error()), 300, "an error shows a user's value, not all of it")
+		require.Less(t, len(err.Error()), 300, "an error must truncate a long value")
 	}
 }
 

@@ -51,7 +51,7 @@ func TestPausesAreRandom(t *testing.T) {
 		plan.Pause, plan.Spread = 500*time.Millisecond, spread
 		require.NoError(t, plan.Validate())
 		samples := runUsers(t, plan, 0, 500*time.Millisecond).samples
-		require.InDelta(t, 3600, len(samples), 50, "the mean is that of the plan")
+		require.InDelta(t, 3600, len(samples), 50, "the mean pause equals the plan's pause")
 		farAway, longest := 0, spread.Max(plan.Pause)
 		for i, s := range samples[1:] {
 			pause := s.Planned.Sub(samples[i].End)
@@ -91,6 +91,7 @@ func TestUsersEndAfterTheirIterations(t *testing.T) {
 	plan.Iterations = 5
 	require.EqualValues(t, 20, plan.Arrivals())
 	require.Len(t, runUsers(t, plan, 0, time.Second).samples, 20)
+	// HasRest reports whether a successor that begins at an elapsed time has any load left to run.
 	require.False(t, plan.HasRest(time.Nanosecond), "nobody knows which iterations the first attempt has started")
 	require.True(t, users(4, time.Minute).HasRest(59*time.Second))
 	require.False(t, users(4, time.Minute).HasRest(time.Minute))

@@ -24,10 +24,10 @@ func TestFillReplacesPlaceholdersInURLHeadersAndBody(t *testing.T) {
 		return value, ok
 	})
 	require.Empty(t, missing)
-	require.Equal(t, "http://t/1/%24%7Ba.x%7D?q=1", filled.URL, "a value is not filled in itself")
+	require.Equal(t, "http://t/1/%24%7Ba.x%7D?q=1", filled.URL, "placeholders inside a value are not replaced")
 	require.Equal(t, "Bearer 1", filled.Headers[0].Value)
 	require.Equal(t, `{"id": "3", "price": "$5", "open": "${"}`, string(filled.Body))
-	require.Equal(t, "Bearer ${a.x}", target.Headers[0].Value, "the template stays")
+	require.Equal(t, "Bearer ${a.x}", target.Headers[0].Value, "the original target is unchanged")
 	delete(values, "a.y")
 	_, missing = target.Fill(func(name string) (string, bool) {
 		value, ok := values[name]
@@ -98,7 +98,7 @@ func TestTextThatLooksLikeAPlaceholderCanBeSent(t *testing.T) {
 
 func TestPlaceholderNamesOmitSuffixesSuchAsRaw(t *testing.T) {
 	target := load.Target{Body: []byte("${a.b|raw} ${a.b} ${!c.d} ${e} ${a.b|rwa}")}
-	require.Equal(t, []string{"a.b", "e", "a.b|rwa"}, target.Placeholders(), "nobody provides b|rwa: a slip is found")
+	require.Equal(t, []string{"a.b", "e", "a.b|rwa"}, target.Placeholders(), "a misspelled suffix stays in the name")
 }
 
 // Each key is a part of the error message for its invalid list of values to extract from the response.

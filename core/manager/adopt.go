@@ -41,7 +41,7 @@ func (m *Manager) adopt(_ core.Address, in *protocol.Adopt, r rpc.Responder) {
 		} else if j == nil && slices.Contains(m.expected, in.Job) {
 			m.idleJobs = append(m.idleJobs, in.Job)
 		}
-		if !in.More {
+		if !in.More { // More: further shares of the job follow in another request
 			m.adoptionArrived(in.Job)
 		}
 		r.Reply(&protocol.Taken{})
@@ -133,7 +133,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 	if j.ended() {
 		m.stopAttempts(j) // the gate needs to learn how the attempts ended
 	}
-	for _, open := range j.earlyOpens {
+	for _, open := range j.earlyOpens { // requests to start a share's load that arrived before its adoption
 		m.openShare(j, open)
 	}
 	if !j.partial {
@@ -172,6 +172,7 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 		a = m.allocateCores(s, shard, given.Attempt.Attempt, adopted)
 	}
 	a.state = stateRunning
+	// Ahead is how many arrivals earlier attempts may have sent beyond the plan.
 	a.beganAt, a.ahead = m.env.Now().Add(-given.Elapsed), given.Ahead
 	return a
 }
@@ -207,8 +208,9 @@ func (m *Manager) untilGiveUpAwaited(now core.Instant) time.Duration {
 	switch {
 	case len(m.awaited) == 0:
 		return core.Forever
-	case m.config.WorkersEnded:
+	case m.config.WorkersEnded: // the earlier manager's workers have ended with its process
 		return 0
 	}
+	// giveUp is how long a worker may go without an acknowledged heartbeat.
 	return m.leadsSince.Add(m.config.giveUp()).Sub(now)
 }

@@ -17,7 +17,9 @@ import (
 // shards. The worker of one shard was lost, so that shard has a later attempt.
 //
 // The tests use stage, a manager with a scripted gate and worker. With stage.late, the worker has not registered when
-// the script begins; stage.adopt lists the jobs that the manager must wait for.
+// the script begins; stage.adopt lists the jobs that the manager must wait for. stage.running is the worker's response
+// to run requests. With stage.next, the gate allows a successor for a closed attempt, and stage.left is the time that
+// is left of the plan. runs, stops, extends and closes collect the manager's requests.
 func (s *stage) adoption() *protocol.Adopt {
 	split, attempts := protocol.Split{}, []protocol.AdoptedAttempt{}
 	for i := range uint32(2) {
@@ -46,6 +48,7 @@ func (s *stage) adoptNow(in *protocol.Adopt) {
 
 // Until all jobs are adopted, cores that seem free may be in use by the jobs that are still to come.
 func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
+	// Rest says that a successor may run the rest of the plan.
 	cutOff := protocol.Running{Ended: true, State: protocol.EndCutOff, Rest: true}
 	set := stage{late: true, adopt: []string{"j", "k"}, running: cutOff, next: true, left: time.Minute}
 	playAll(t, set, func(r *check.Run, s *stage) {
@@ -97,7 +100,7 @@ func TestAnAdoptionInPartsIsCompleteAfterItsLastPart(t *testing.T) {
 		s.adoptNow(first) // a message that the network has duplicated
 		s.sleep(time.Second)
 		require.Empty(r, s.stops)
-		require.Len(r, s.runs, 4, "each attempt once")
+		require.Len(r, s.runs, 4, "each attempt gets one run request")
 		_, err = s.dispatch("k", 1, 5)
 		require.NoError(r, err)
 		_, err = s.dispatch("l", 1, 5)
@@ -131,7 +134,7 @@ func TestARestartedManagerTakesOverWhatRuns(t *testing.T) {
 		_, err := s.dispatch("l", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy)
 		_, err = call[protocol.Taken](s, protocol.MethodAttemptEnded, &protocol.Ended{Stream: streamOf("j")})
-		require.ErrorIs(r, err, rpc.Busy, "it may come yet")
+		require.ErrorIs(r, err, rpc.Busy, "the job may still be adopted")
 		s.adoptNow(s.adoption())
 		s.adoptNow(s.adoption()) // a repeated request changes nothing
 		if !first {
@@ -141,11 +144,11 @@ func TestARestartedManagerTakesOverWhatRuns(t *testing.T) {
 		}
 		s.env.Go("heartbeats", s.beat)
 		s.sleep(time.Second)
-		require.Empty(r, s.stops, "one may come yet")
+		require.Empty(r, s.stops, "no job is stopped while an adoption is outstanding")
 		_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "k", Token: 5})
 		require.NoError(r, err)
 		s.sleep(time.Second)
-		require.Len(r, s.stops, 2, "what has ended, and what nobody knows")
+		require.Len(r, s.stops, 2, "the ended job and the unknown job are stopped")
 		require.Len(r, s.runs, 2)
 		for _, run := range s.runs {
 			if run.Stream.Attempt == 1 {
@@ -178,7 +181,7 @@ func TestAWorkerThatDoesNotComeBackToARestartedManagerIsLost(t *testing.T) {
 		s.sleep(4 * time.Second)
 		require.Len(r, s.nexts, 1)
 		waited := s.nextAt[0].Sub(0)
-		require.GreaterOrEqual(r, waited, certain-100*time.Millisecond, "as long as any may be silent")
+		require.GreaterOrEqual(r, waited, certain-100*time.Millisecond, "until the worker has surely stopped")
 		s.running = protocol.Running{Ended: true, State: protocol.EndCompleted}
 		s.sleep(time.Second)
 		require.Equal(r, uint32(3), s.runs[len(s.runs)-1].Stream.Attempt)

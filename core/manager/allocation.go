@@ -122,7 +122,7 @@ func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, f
 		m.env.Note(fact.Assigned{Stream: a.stream, Worker: shard.Worker})
 	}
 	m.hold(a, shard.Cores)
-	m.publish()
+	m.publish() // stores the new core counts for the task that reports to the gate
 	return a
 }
 
@@ -130,9 +130,9 @@ func (m *Manager) allocateCores(s *share, shard protocol.Shard, number uint32, f
 func (m *Manager) hold(a *attempt, cores uint32) {
 	a.shard.Cores, a.holdsCores = cores, true
 	a.cores.Store(cores)
-	of := uint32(0) // unknown for a worker that has not registered again yet
+	workerCores := uint32(0) // unknown for a worker that has not registered again yet
 	if x := m.workerOf(a); x != nil {
-		of = x.cores
+		workerCores = x.cores
 		x.held += cores
 		if cores == 0 {
 			x.sharing++
@@ -141,7 +141,7 @@ func (m *Manager) hold(a *attempt, cores uint32) {
 	if cores > 0 {
 		m.env.Note(fact.Allocated{
 			Worker: a.shard.Worker, Incarnation: a.shard.Incarnation, Job: a.stream.Job, Workflow: a.stream.Workflow,
-			Shard: a.shard.Shard, Cores: cores, Of: of, Adopted: a.origin != allocatedHere,
+			Shard: a.shard.Shard, Cores: cores, Of: workerCores, Adopted: a.origin != allocatedHere,
 		})
 	}
 }

@@ -33,10 +33,10 @@ func TestWorkflowsOfOneJobShareCores(t *testing.T) {
 		cores []uint32               // the cores of each of its shards; 0: the shard shares the job's cores
 	}{
 		// A single-core workflow takes a free core, or else shares. It gives its core up to a larger workflow.
-		{"a free core is its own", []uint32{1, 1, 1}, one, []uint32{1}},
-		{"without one it shares", []uint32{1, 1, 1, 1}, one, []uint32{0}},
-		{"single cores are yielded", []uint32{1, 1, 1, 1}, three, []uint32{2, 1}},
-		{"free ones come first", []uint32{1, 1}, two, []uint32{1, 1}},
+		{"it takes a free core", []uint32{1, 1, 1}, one, []uint32{1}},
+		{"it shares if no core is free", []uint32{1, 1, 1, 1}, one, []uint32{0}},
+		{"single-core workflows give up their cores", []uint32{1, 1, 1, 1}, three, []uint32{2, 1}},
+		{"free cores are taken first", []uint32{1, 1}, two, []uint32{1, 1}},
 	} {
 		m, j := withLoad(c.held...)
 		var cores []uint32

@@ -278,7 +278,7 @@ func (state *managerState) answerTo(t *testing.T, request managerRequest, job, w
 // answerTo makes a request, and describes the response. After a refusal, the manager holds the same cores as before.
 func (s *stage) answerTo(method string, request wire.Message) string {
 	before := s.program.taken()
-	_, err := call[protocol.Taken](s, method, request)
+	_, err := call[protocol.Taken](s, method, request) // Taken is an empty response, so the content is ignored.
 	var refusal *rpc.RemoteError
 	switch {
 	case errors.As(err, &refusal):

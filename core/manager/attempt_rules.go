@@ -21,7 +21,7 @@ func (r *rules) ofAttempt(a *attempt) *attemptRules {
 		return nil
 	}
 	if x := r.m.workerOf(a); a.origin == allocatedHere {
-		if !r.m.synced() {
+		if !r.m.synced() { // the manager does not yet know all jobs of its predecessor
 			r.Fail("cores are allocated only when all jobs are known", "%v is allocated while %s", a,
 				r.describeStanding())
 		}
@@ -35,7 +35,8 @@ func (r *rules) ofAttempt(a *attempt) *attemptRules {
 	return &attemptRules{rules: r, a: a}
 }
 
-// changed checks a state transition of the attempt, and registers the obligations of the new state.
+// changed checks a state transition of the attempt, and registers the obligations of the new state. config.giveUp is
+// the time after which the attempts of a silent worker are given up. r.calls records the manager's calls and responses.
 func (r *attemptRules) changed(from attemptState) {
 	if r == nil || r.a.state == from {
 		return
@@ -86,7 +87,8 @@ func (r *attemptRules) changed(from attemptState) {
 	}
 }
 
-// watchesWorker reports whether the manager would notice the loss of the attempt's worker.
+// watchesWorker reports whether the manager would notice the loss of the attempt's worker. m.awaited has the adopted
+// attempts whose workers still have time to register.
 func (r *attemptRules) watchesWorker() bool {
 	m := r.m
 	return m.workerOf(r.a) != nil || slices.Contains(m.awaited, r.a) && r.WakesBy(m.leadsSince.Add(m.config.giveUp()))
@@ -103,7 +105,7 @@ func (r *attemptRules) seeksSuccessor() bool {
 		}
 		return r.Runs("next/" + a.stream.String())
 	}
-	hasWorker := m.synced() && m.members.spare(a.share.edition()) != nil
+	hasWorker := m.synced() && m.members.spare(a.share.edition()) != nil // a worker could run the successor
 	return slices.Contains(m.waiting, a) && r.WakesBy(a.successor.endsAt) && (!hasWorker || r.WakesBy(a.stoppedAt))
 }
 

@@ -35,7 +35,7 @@ func TestAManagerRedialsAfterAStandbyGateAndRegistersAUniquePlace(t *testing.T) 
 	require.NoError(t, err)
 	env.Go("manager", func() { m.Run() })
 	for hellos := 0; hellos == 0 || balancer.Counters().Accepted < 2; hellos++ {
-		require.Less(t, hellos, 20, "it keeps its connection")
-		require.NotContains(t, <-places, string(m.Addr()), "other machines have that address, too")
+		require.Less(t, hellos, 20, "the manager must open a new connection after a standby's response")
+		require.NotContains(t, <-places, string(m.Addr()), "Place must not contain the loopback address")
 	}
 }

@@ -18,6 +18,7 @@ func (m *Manager) change(s *share, changes []load.Change) {
 	if len(changes) <= len(s.planChanges()) {
 		return
 	}
+	// Publish returns its argument, and declares that other tasks may read it, so it must not change any more.
 	s.changes.Store(core.Publish(m.env, &changes))
 	for _, a := range s.attempts {
 		m.sendPlan(a)

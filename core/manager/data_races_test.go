@@ -25,7 +25,7 @@ func playWithDetector(t *testing.T, set stage, script func(s *stage)) {
 		new(set).play(r, func(s *stage) {
 			script(s)
 			s.sleep(time.Second)
-			require.NotEmpty(r, s.runs)
+			require.NotEmpty(r, s.runs) // the requests to run an attempt that the worker has received
 		})
 	})
 }

@@ -177,7 +177,7 @@ func TestASharesResultFollowsFromItsAttempts(t *testing.T) {
 		require.Equal(t, c.want, got.State, c.name)
 		require.Equal(t, c.error, got.Error, c.name)
 		require.Len(t, got.Attempts, len(c.ends))
-		require.Equal(t, []load.Value{{Name: "n", Value: "a"}}, got.Provided, "of the first that has it")
+		require.Equal(t, []load.Value{{Name: "n", Value: "a"}}, got.Provided, "the first attempt's value wins")
 	}
 }
 
@@ -210,13 +210,15 @@ func TestWhatBecomesOfAClosedAttempt(t *testing.T) {
 	}
 }
 
+// spare picks the worker for a successor; its argument is the protocol version that the work needs. held counts a
+// worker's cores that are in use, and sharing counts its attempts that have no core of their own.
 func TestTheWorkerWithTheMostFreeCoresTakesOver(t *testing.T) {
 	all := members{
 		{name: "a", cores: 2, health: live}, {name: "b", cores: 4, held: 1, health: live},
 		{name: "c", cores: 3, health: live}, {name: "d", cores: 9, health: suspected},
 		{name: "e", cores: 9, health: live, leaving: true},
 	}
-	require.Equal(t, "b", all.spare(0).name, "by name among equals")
+	require.Equal(t, "b", all.spare(0).name, "the name breaks a tie")
 	all[1].held = 4
 	require.Equal(t, "c", all.spare(0).name)
 	all[0].held, all[2].held = 2, 5
@@ -233,11 +235,11 @@ func TestASuccessorRunsThePlanFromTheTimeOfItsRequest(t *testing.T) {
 	plan := protocol.Shard{Plan: load.Plan{Duration: 20 * time.Second}}
 	a := &attempt{share: &share{job: j}, stream: first, shard: plan}
 	a.beganAt = 5 * second
-	require.Zero(t, a.request(12*second).Elapsed, "the first one runs all of it")
+	require.Zero(t, a.request(12*second).Elapsed, "the first attempt runs the whole plan")
 	a.stream.Attempt = 2
 	require.Equal(t, 7*time.Second, a.request(12*second).Elapsed)
 	require.Equal(t, 88*time.Second, a.request(12*second).Deadline)
-	require.Equal(t, 20*time.Second, a.request(99*second).Elapsed, "nothing is left")
+	require.Equal(t, 20*time.Second, a.request(99*second).Elapsed, "the whole plan has elapsed")
 }
 
 const second = core.Instant(time.Second)

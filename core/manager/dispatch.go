@@ -57,7 +57,8 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	if m.checkReceiver(in.GateBoot, in.Manager) != nil {
 		return nil, rpc.Errorf(rpc.Busy, "job %s: another manager of %s was meant", in.Job, m.config.Datacenter)
 	}
-	m.inheritAdopted()
+	m.inheritAdopted() // Attempts adopted from an earlier manager get the cores of ended attempts that they shared.
+	// edition is the version of the job format that the workflow needs, and key is the setting that needs it.
 	edition, key := in.Workflow.Needs()
 	shards := m.place(j, &in.Workflow, edition)
 	for m.findUnreachable(shards) {
@@ -74,6 +75,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	if err := planShards(in.Workflow, shards); err != nil {
 		return nil, rpc.Errorf(rpc.Invalid, "job %s: %v", in.Job, err)
 	}
+	// A large target, with its request definitions and data file, is sent to the workers ahead of the start.
 	if err := m.deliver(in, shards); err != nil {
 		return nil, err
 	}
@@ -111,7 +113,7 @@ func (m *Manager) findUnreachable(shards []protocol.Shard) (found bool) {
 		}
 	}
 	if found {
-		m.publish()
+		m.publish() // makes the new core counts visible to the task that reports to the gate
 	}
 	return found
 }
@@ -125,6 +127,7 @@ func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 			r.Fail(err)
 			return
 		}
+		// A job is partial while the gate is still sending the shares that an earlier manager had.
 		if j.share(in.Workflow) == nil && j.partial {
 			j.keepOpen(in)
 		}

@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
+// play and playExact (which delays no task) run a script on a stage: a manager, and a peer that acts as its gate and as
+// its worker "w". An Edition is a version of the job format.
 func TestAWorkerThatHasJustCrashedGetsNoJob(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {

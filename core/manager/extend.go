@@ -13,14 +13,14 @@ import (
 // extend handles the gate's request to move a job's deadline to a later time, and sends the new deadline to the workers
 // that run the job.
 func (m *Manager) extend(_ core.Address, in *protocol.Extend, r rpc.Responder) {
-	m.commands.Answer(r, func() {
+	m.commands.Answer(r, func() { // The function runs on the manager's own task.
 		j, err := m.jobFor(in.Job, in.Token)
 		if err != nil {
 			r.Fail(err)
 			return
 		}
 		m.extendJob(j, in.Left)
-		r.Reply(&protocol.Taken{})
+		r.Reply(&protocol.Taken{}) // an acknowledgement without content
 	})
 }
 

@@ -14,7 +14,8 @@ import (
 )
 
 // The tests of this file check how a manager ends jobs. They use a stage, in which a script acts as the gate and as one
-// worker.
+// worker. protocol.Taken is the empty response to an accepted request. The arguments of dispatch are the job, its cores
+// and the gate's fencing token.
 //
 // A manager may forget a job soon after its end. A worker that registers late with load of that job must still be told
 // to stop it, also if it ignores the first two requests.
@@ -26,7 +27,7 @@ func TestAWorkerIsStoppedHoweverSoonItsJobIsForgotten(t *testing.T) {
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Streams: []stats.Stream{streamOf("j")}})
 		s.env.Go("heartbeats", s.beat)
 		s.sleep(30 * time.Second)
-		require.Len(r, s.stops, 3, "until it answers")
+		require.Len(r, s.stops, 3, "the stop request is repeated until the worker responds")
 	})
 }
 
@@ -45,7 +46,7 @@ func TestAJobKeepsItsCoresUntilItsLoadHasEnded(t *testing.T) {
 			s.sleep(20 * time.Second)
 			s.register(1)
 		} else {
-			s.ended("j")
+			s.ended("j") // the worker reports that its attempt has completed
 		}
 		_, err = s.dispatch("k", 2, 5)
 		require.NoError(r, err)
@@ -61,7 +62,7 @@ func TestAWorkerIsAskedHowItsLoadEnded(t *testing.T) {
 		_, err := call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
 		require.NoError(r, err)
 		s.sleep(7 * time.Second)
-		require.Greater(r, len(s.runs), 2, "until it has ended")
+		require.Greater(r, len(s.runs), 2, "the run request is repeated until the attempt has ended")
 		if check.Draw(r, "the worker has forgotten it", false, true) {
 			s.refuseRun = rpc.Errorf(rpc.Conflict, "job j has ended here")
 		} else {
@@ -72,7 +73,7 @@ func TestAWorkerIsAskedHowItsLoadEnded(t *testing.T) {
 		require.NoError(r, err, "its cores are free")
 		require.Equal(r, protocol.EndStopped, s.last().State)
 		for _, closed := range s.closes {
-			require.False(r, closed.Stopped, "nobody knows how much it sent")
+			require.False(r, closed.Stopped, "it is unknown how many requests the worker has sent")
 		}
 	})
 }
@@ -95,7 +96,7 @@ func TestAShareThatIsOpenedAfterTheEndIsClosed(t *testing.T) {
 		s.sleep(time.Second)
 		require.Empty(r, s.runs)
 		require.Len(r, s.closed, 1)
-		require.True(r, s.closes[0].Stopped, "nothing of it was sent")
+		require.True(r, s.closes[0].Stopped, "the attempt has sent no requests")
 		require.Equal(r, protocol.EndStopped, s.last().State)
 	})
 }
@@ -116,7 +117,7 @@ func TestAWorkerThatRefusedAnAttemptSentNothing(t *testing.T) {
 			s.sleep(time.Second)
 			require.Len(r, s.closes, 1)
 			require.Equal(r, c.isCertain, s.closes[0].Stopped)
-			require.Equal(r, c.isCertain, s.closes[0].MayRun == 0)
+			require.Equal(r, c.isCertain, s.closes[0].MayRun == 0) // MayRun is how long the load may still run
 			require.Zero(r, s.closes[0].Counted)
 		})
 	}
@@ -161,7 +162,7 @@ func TestAManagerWithoutAnAnswerOfTheGateStopsLoad(t *testing.T) {
 		s.hello(hello)
 		for range 3 {
 			_, err := call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
-			require.ErrorIs(r, err, rpc.Busy, "it must learn of that again when it leads")
+			require.ErrorIs(r, err, rpc.Busy, "the gate must repeat the request when the manager leads")
 			s.sleep(time.Second)
 			require.Equal(r, []protocol.Stop{{Job: "j", Token: 5, Reason: protocol.EndStopped}}, s.stops)
 		}
@@ -176,7 +177,7 @@ func TestAManagerThatRegistersAgainStopsLoad(t *testing.T) {
 		s.replaced, s.unanswered = true, true
 		s.sleep(3 * time.Second)
 		_, err := call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
-		require.ErrorIs(r, err, rpc.Busy, "it must learn of that again when it has registered")
+		require.ErrorIs(r, err, rpc.Busy, "the gate must repeat the request when the manager has registered")
 		s.sleep(time.Second)
 		require.Equal(r, []protocol.Stop{{Job: "j", Token: 5, Reason: protocol.EndStopped}}, s.stops)
 	})

@@ -31,6 +31,8 @@ func (m *Manager) gateLoop() {
 		sent := m.env.Now()
 		m.contact.Call(m.gates.Current())
 		if !gate.registered() {
+			// standing.after returns the state that follows an event. The manager's main task has its own copy of the
+			// state, which the functions passed to m.commands update.
 			m.commands.MustDo(func() { m.standing = m.standing.after(registrationDue) })
 		}
 		announces := gate.registered() && m.draining.Load()
@@ -43,7 +45,7 @@ func (m *Manager) gateLoop() {
 		if err == nil || errors.Is(err, rpc.StandBy) || errors.Is(err, rpc.Busy) || errors.Is(err, core.ErrIndefinite) {
 			m.stops.leaderless.Store(err != nil)
 		}
-		m.exchangeStops()
+		m.exchangeStops() // a stop is a cancellation that is not in the ledger yet
 		interval := m.config.Heartbeat
 		if m.env.Rare("manager/short-heartbeat") {
 			interval /= frequentHeartbeats
@@ -77,7 +79,7 @@ func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
 		gate.standing = gate.after(gateTimedOut)
 		m.commands.MustDo(m.loseGate)
 	}
-	m.leaveStandby(err)
+	m.leaveStandby(err) // disconnects if err comes from a standby gate that shares its address with other gates
 }
 
 // maxAdoptionWait is how long a new manager waits for the gate to hand over the running jobs that the gate has named.

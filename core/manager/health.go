@@ -22,10 +22,11 @@ func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Respo
 			in.Cores))
 		return
 	}
-	if in.Edition < protocol.MinEdition {
+	if in.Edition < protocol.MinEdition { // the edition is the version of the job format
 		r.Fail(rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("worker "+in.Worker)))
 		return
 	}
+	// Answer queues the function for the manager's task, and fails the call if the queue is full.
 	m.registrations.Answer(r, func() { m.admit(in, r, 0) })
 }
 
@@ -34,6 +35,7 @@ func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Respo
 // name when that ping was sent, or 0 before the ping.
 func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint64) {
 	if err := m.refuse(in.Worker, in.Incarnation, in.Several); err != nil {
+		// Stops are orders to cancel jobs that no gate has stored yet. Managers and workers pass them on to each other.
 		m.sendStops(r.Caller())
 		r.Fail(err)
 		return
@@ -58,7 +60,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 		m.env.Log().Info("worker registered", "worker", in.Worker, "cores", in.Cores)
 	}
 	x := m.members[i]
-	x.unverified = slices.Clone(in.Streams)
+	x.unverified = slices.Clone(in.Streams) // checked against the jobs in stopUnknownLoad
 	x.arrival.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
 	m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
 	if known {
@@ -146,6 +148,8 @@ func (m *Manager) recordClockOffset(x *member, offset time.Duration) {
 
 // reply returns the response to a worker's registration or heartbeat. x is nil if the worker is unknown.
 func (m *Manager) reply(x *member) *protocol.ManagerReply {
+	// Silence is how long the worker may run load without an acknowledged heartbeat. Pulse has this manager's monotonic
+	// clock, and the time for which its machine was suspended (Lost).
 	return &protocol.ManagerReply{
 		Datacenter: m.config.Datacenter, Level: m.levelNow(), Unknown: x == nil, NoGate: m.standing.gateLost,
 		Heartbeat: m.config.Heartbeat, Silence: m.config.silence(), GateBoot: m.gateBoot, Term: m.term,
@@ -178,7 +182,7 @@ func (m *Manager) updateHealth(now core.Instant) {
 	for _, x := range gone {
 		m.giveUp(x, "no heartbeat for "+m.config.giveUp().String())
 	}
-	m.giveUpAwaited(now)
+	m.giveUpAwaited(now) // adopted attempts whose workers have not registered in time
 	m.dropDeliveries(now)
 	m.publish()
 }
@@ -190,6 +194,7 @@ func (m *Manager) hasLeft(x *member, now core.Instant) bool {
 	}
 	for _, j := range m.jobs {
 		for a := range j.all() {
+			// An attempt is unconfirmed if it has finished, but the gate may lack its last entries.
 			if a.assignedTo(x) && (a.state.mayRun() || a.unconfirmed()) {
 				return false
 			}

@@ -56,6 +56,10 @@ var workerLost = []string{
 }
 
 // incidents are things that go wrong while job j runs on one core, with all that the log and the counters show of them.
+//
+// s.program is the Manager under test, and s.seen records its facts and its log. s.ended has the worker report that a
+// job's attempt has completed. With the setting next, the gate allows a successor for a closed attempt, and left is the
+// time that remains of its plan.
 var incidents = []struct {
 	name   string
 	set    stage          // the settings of the stage
@@ -95,7 +99,7 @@ var incidents = []struct {
 		require.Equal(s.run, []uint64{1, 2, 3}, []uint64{s.results[0].Send, s.results[1].Send, s.results[2].Send})
 		s.alive = false
 		s.sleep(20 * time.Second)
-		require.Greater(s.run, s.last().Send, uint64(3), "the next statement is a new sending, too")
+		require.Greater(s.run, s.last().Send, uint64(3), "the next statement also gets a new Send number")
 		require.Equal(s.run, "no heartbeat for 16.5s", s.last().Attempts[0].Error)
 	}, counts{"calls_failed": 2}, workerLost},
 	{"the worker is lost", stage{}, func(s *stage) {
@@ -207,7 +211,7 @@ func TestAClockThatStaysOffIsReportedOnceEachTime(t *testing.T) {
 			return len(s.seen.Lines("WARN a worker's clock is off worker=w ahead="))
 		}
 		require.Zero(r, warnings(0, 5))
-		require.Zero(r, warnings(-time.Minute, 3), "one of the two may have been paused")
+		require.Zero(r, warnings(-time.Minute, 3), "the worker or the manager may have been paused")
 		require.Zero(r, warnings(jobclock.MinReported/2, 1))
 		require.Zero(r, warnings(time.Minute, 3))
 		require.Equal(r, 1, warnings(time.Minute, 10))
@@ -267,7 +271,7 @@ func TestWorkersAndLostWorkersAreBounded(t *testing.T) {
 
 func TestAManagerThatCannotServeSaysWhy(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
-		require.Equal(r, string(s.program.Addr()), s.helloIn.Place, "its place is its address by default")
+		require.Equal(r, string(s.program.Addr()), s.helloIn.Place, "Place defaults to the manager's address")
 		config := s.program.config
 		config.Margin = -1
 		_, err := New(s.env, config)

@@ -23,11 +23,12 @@ type job struct {
 	gateBoot uint64 // the boot ID of that gate
 	// windows is set before the first share is added, since the tasks that start attempts read it.
 	windows  stats.Config
-	deadline atomic.Int64                // core.Instant; it may be extended while tasks start the job's attempts
-	state    atomic.Uint32               // jobActive, jobEnded or jobForgotten; other tasks read it, too
-	timing   atomic.Pointer[timing]      // set before the first share is added
-	owner    atomic.Pointer[stops.Owner] // nil if the manager knows only that the job has ended
-	shares   []*share
+	deadline atomic.Int64  // core.Instant; it may be extended while tasks start the job's attempts
+	state    atomic.Uint32 // jobActive, jobEnded or jobForgotten; other tasks read it, too
+	// timing lets workers count requests in the right windows. It is set before the first share is added.
+	timing atomic.Pointer[timing]
+	owner  atomic.Pointer[stops.Owner] // nil if the manager knows only that the job has ended
+	shares []*share
 
 	partial bool // the gate is still sending shares that an earlier manager had
 	// earlyOpens keeps Open requests, which let a share's load start, if they arrive before this manager has adopted
@@ -107,6 +108,7 @@ func (j *job) untilRemoved(m *Manager, now core.Instant) time.Duration {
 }
 
 // abandonedAt returns when a job that no gate ended is given up: its gate would have ended it at the deadline.
+// config.giveUp is the time after which a silent worker has certainly stopped its load.
 func (j *job) abandonedAt(m *Manager) core.Instant {
 	return j.endsAt().Add(m.config.giveUp())
 }

@@ -41,12 +41,13 @@ func (m *Manager) waitsFor(now core.Instant) string {
 		}
 	}
 	switch {
+	// Running work gets the first half of the time for the shutdown.
 	case shares > 0 && !m.leaving.HalfOver(now):
 		return fmt.Sprintf("%d shares", shares)
 	case len(m.relay.reports) > 0 || m.relay.sending:
 		m.relay.urgent = true
 		return "reports"
-	case m.standing.registered() && !m.announced:
+	case m.standing.registered() && !m.announced: // standing is this manager's state at the gate.
 		return "the gate"
 	}
 	return ""
@@ -60,5 +61,6 @@ func (s *share) resultTaken() bool {
 	if !s.job.ended() && slices.ContainsFunc(s.attempts, (*attempt).unconfirmed) {
 		return false // Its last entries may arrive after an attempt's end, and this manager must relay them.
 	}
+	// Count is the version of the result, and taken is the highest version that the gate has acknowledged.
 	return s.allEnded() && s.result.exists && s.result.taken == s.result.current.Count
 }

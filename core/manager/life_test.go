@@ -20,7 +20,8 @@ const certain = 16500 * time.Millisecond
 
 // playAll runs a script under several seeds, each time on a copy of the given stage. A stage is a manager and a peer
 // that acts as its gate and its worker "w". With stage.next, the gate allows a successor for a closed attempt, and
-// stage.left is the time that is left of the plan.
+// stage.left is the time that is left of the plan. The worker sends heartbeats while stage.alive is set, and
+// stage.answered is when it sent the last heartbeat that was acknowledged.
 func playAll(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		s := set
@@ -28,7 +29,8 @@ func playAll(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	})
 }
 
-// reportEnd reports to the manager that the numbered attempt of job "j" has ended on worker "w".
+// reportEnd reports to the manager that the numbered attempt of job "j" has ended on worker "w". ended.Rest says that a
+// successor may run the rest of the plan.
 func (s *stage) reportEnd(attempt uint32, ended protocol.Ended) {
 	ended.Stream, ended.Worker = streamOf("j"), "w"
 	ended.Stream.Attempt = attempt
@@ -80,7 +82,7 @@ func TestASuccessorStartsAtOnceIfTheWorkerReportsThatItStopped(t *testing.T) {
 		value := []load.Value{{Name: "n", Value: "first"}}
 		s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndCutOff, Rest: true, Provided: value})
 		s.sleep(time.Second)
-		require.Len(r, s.nexts, 1, "by the same worker, which lives")
+		require.Len(r, s.nexts, 1, "the same worker is alive, and can run the successor")
 		require.Empty(r, s.results)
 		s.reportEnd(2, protocol.Ended{Incarnation: 1, State: protocol.EndCompleted})
 		s.sleep(time.Second)
@@ -106,9 +108,9 @@ func TestAWorkersNameBelongsToItsNewestProcess(t *testing.T) {
 		require.ErrorIs(r, err, rpc.Conflict)
 		_, err = call[protocol.ManagerReply](s, protocol.MethodWorkerRegister,
 			new(workerHello("w", 1, 2)))
-		require.ErrorIs(r, err, rpc.Conflict, "it does not win it back")
+		require.ErrorIs(r, err, rpc.Conflict, "the previous process must not get its name back")
 		s.sleep(time.Second)
-		require.Len(r, s.closed, 1, "at once")
+		require.Len(r, s.closed, 1, "the attempt of the previous process is closed at once")
 		for range 17 {
 			s.sleep(time.Second)
 			_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat,
@@ -116,7 +118,7 @@ func TestAWorkersNameBelongsToItsNewestProcess(t *testing.T) {
 			require.NoError(r, err)
 		}
 		require.Len(r, s.nexts, 1)
-		require.GreaterOrEqual(r, s.nextAt[0].Sub(old), certain, "the old one may have lived on")
+		require.GreaterOrEqual(r, s.nextAt[0].Sub(old), certain, "the previous process may have kept running")
 		require.Equal(r, uint64(2), s.nexts[0].Incarnation)
 	})
 }
@@ -129,7 +131,7 @@ func TestALostAttemptWaitsForAWorkerUntilItsPlanEnds(t *testing.T) {
 		_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat, &left)
 		require.NoError(r, err)
 		_, err = s.dispatch("k", 1, 5)
-		require.ErrorIs(r, err, rpc.Busy, "it leaves, and gets nothing new")
+		require.ErrorIs(r, err, rpc.Busy, "a leaving worker must get no new load")
 		s.sleep(time.Second)
 		require.Zero(r, s.beatIn.Free)
 		s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndLeft, Rest: true})
@@ -158,12 +160,13 @@ func TestAnAttemptIsLostIfTheGateOpensNoSuccessor(t *testing.T) {
 		require.Len(r, s.nexts, 1)
 		require.Equal(r, protocol.EndLost, s.last().State)
 		_, err := s.dispatch("k", 2, 5)
-		require.NoError(r, err, "the cores that were taken for it are free")
+		require.NoError(r, err, "the cores that were reserved for the successor are free")
 	})
 }
 
 func TestAJobThatEndsWhileAnAttemptAwaitsASuccessorIsStopped(t *testing.T) {
 	playAll(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
+		// With holdNext, the gate does not respond to the request for a successor.
 		s.holdNext = check.Draw(r, "the gate is being asked", true, false)
 		s.start("j", 1)
 		if !s.holdNext {
@@ -200,7 +203,7 @@ func TestAWorkerThatHasLeftIsForgottenAtOnce(t *testing.T) {
 		s.alive = false
 		s.sleep(5 * time.Second)
 		if runs {
-			require.EqualValues(r, 2, s.beatIn.Cores, "it may come back")
+			require.EqualValues(r, 2, s.beatIn.Cores, "a worker with load is remembered, because it may return")
 		} else {
 			require.Zero(r, s.beatIn.Cores)
 		}
@@ -208,6 +211,7 @@ func TestAWorkerThatHasLeftIsForgottenAtOnce(t *testing.T) {
 }
 
 func TestAnAttemptIsNotLostBecauseItsWorkerIsSlowToAnswer(t *testing.T) {
+	// While silent is set, the worker responds to no run request. Otherwise it responds with s.running.
 	playAll(t, stage{silent: true}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Minute)
@@ -241,7 +245,7 @@ func TestAnExtendedDeadlineReachesWorkers(t *testing.T) {
 		_, err = call[protocol.Taken](s, protocol.MethodExtend, extend)
 		require.NoError(r, err)
 		s.sleep(time.Second)
-		require.Len(r, s.extends, 1, "it never comes nearer")
+		require.Len(r, s.extends, 1, "an earlier deadline must not be relayed")
 	})
 }
 
@@ -264,7 +268,7 @@ func TestAManagerThatShutsDownWaitsForItsShares(t *testing.T) {
 		_, err := s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy)
 		s.sleep(5 * time.Second)
-		s.ended("j")
+		s.ended("j") // the worker reports that the job's attempt has completed
 		s.sleep(2 * time.Second)
 		require.Equal(r, protocol.EndCompleted, s.last().State)
 		require.NotEmpty(r, s.manager.Tasks(), "the gate has not confirmed the last entries")

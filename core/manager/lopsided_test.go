@@ -15,6 +15,7 @@ func TestTheRestOfALostWorkerGoesWhereMostCoresAreFree(t *testing.T) {
 		{name: "busy", cores: 64, held: 63, health: live}, {name: "gone", cores: 9, health: dead},
 		{name: "idle", cores: 2, health: live}, {name: "full", cores: 8, held: 8, health: live},
 	}
+	// spare picks the worker for the successor. Its argument is the minimum version of the job format.
 	require.Equal(t, "idle", all.spare(0).name)
 }
 

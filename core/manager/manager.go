@@ -113,6 +113,7 @@ func New(env core.Env, config Config) (*Manager, error) {
 			config.Place = placer.Place()
 		}
 	}
+	// With Preloads, peers may send large parts of a request ahead of the call.
 	node, err := rpc.New(env, endpoint, rpc.Config{Permit: protocol.Permissions{}, Preloads: true})
 	if err != nil {
 		return nil, fmt.Errorf("manager: %w", err)
@@ -201,7 +202,7 @@ func (m *Manager) loop() {
 		m.startSuccessors(now)
 		m.removeOldJobs(now)
 		m.flush(now)
-		m.leave(now)
+		m.leave(now)                             // stops the manager if its shutdown has nothing left to wait for
 		_ = m.wake.Wait(m.ctx, m.untilWork(now)) // the loop checks everything again, whatever woke it
 	}
 }

@@ -80,8 +80,8 @@ func (m members) search(name string) (int, bool) {
 	})
 }
 
-// healthAt returns a worker's health by the time since its last heartbeat. giveUp reports whether its
-// attempts must be given up.
+// healthAt returns a worker's health by the time since its last heartbeat. giveUp reports whether its attempts must be
+// given up. c.Suspected, c.Dead and c.giveUp() are the lengths of silence at which these states begin.
 func (c *Config) healthAt(silence time.Duration) (h health, giveUp bool) {
 	switch {
 	case silence >= c.giveUp():

@@ -45,9 +45,9 @@ type stage struct {
 	closes   []protocol.CloseStream
 	results  []protocol.Result
 	holding  bool          // the gate does not respond to requests to close an attempt
-	final    bool          // Final in the response to a close
-	next     bool          // Next in the response to a close
-	left     time.Duration // Left in the response to a close
+	final    bool          // in the response to a close: the gate has the attempt's last entry
+	next     bool          // in the response to a close: a successor may be requested
+	left     time.Duration // in the response to a close: the time until the plan ends
 
 	adopt                []string // the jobs that the gate tells the manager to adopt
 	late                 bool     // the worker is not registered before the script begins
@@ -75,8 +75,8 @@ type stage struct {
 	slowRun              time.Duration             // how long the worker takes to respond to a run request
 	level                backpressure.Level        // the gate's backpressure level
 	gateBoot             uint64                    // boot id in the gate's responses to heartbeats, if it is not 3
-	opened               protocol.NextOpened       // Plan and Ahead in the response to a request for a successor
-	pulse                jobclock.Pulse            // sent in the gate's responses to heartbeats
+	opened               protocol.NextOpened       // the gate's response to a request for a successor
+	pulse                jobclock.Pulse            // the gate's monotonic clock in its responses to heartbeats
 	lostResults          int                       // the number of results that get no response
 	beats, registrations int                       // how many the manager has sent
 	helloIn              protocol.ManagerHello     // the manager's last registration
@@ -358,7 +358,7 @@ func TestTheAttemptsOfARestartedWorkerAreClosedAtOnce(t *testing.T) {
 			s.sleep(2 * time.Second)
 			s.register(2)
 			s.sleep(2 * time.Second)
-			require.Len(r, s.closed, 1, "at once")
+			require.Len(r, s.closed, 1, "the attempt must be closed at once")
 		})
 	})
 }
@@ -371,7 +371,7 @@ func TestCoresAreNotGivenTwiceToAWorkerThatComesBack(t *testing.T) {
 			s.sleep(20 * time.Second)
 			s.register(1)
 			_, err := s.dispatch("k", 1, 5)
-			require.ErrorIs(r, err, rpc.Busy, "the lost attempt still has them")
+			require.ErrorIs(r, err, rpc.Busy, "the lost attempt still holds the cores")
 			s.holding = false
 			s.sleep(15 * time.Second)
 			s.register(1)
@@ -398,7 +398,7 @@ func TestAnAttemptThatIsLostBeforeItsOpeningKeepsItsCores(t *testing.T) {
 			_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
 			require.NoError(r, err)
 			_, err = s.dispatch("k", 2, 5)
-			require.NoError(r, err, "the end of the job frees them")
+			require.NoError(r, err, "the end of the job frees its cores")
 		})
 	})
 }
@@ -420,7 +420,7 @@ func TestADispatchIsIdempotentAndAStaleTokenIsRefused(t *testing.T) {
 			_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "l", Token: 5})
 			require.NoError(r, err)
 			_, err = s.dispatch("l", 1, 5)
-			require.ErrorIs(r, err, rpc.Conflict, "its end was here before it")
+			require.ErrorIs(r, err, rpc.Conflict, "the end of the job has arrived before its dispatch")
 		})
 	})
 }

@@ -15,7 +15,9 @@ import (
 
 // registerCrashed sends a registration from a process of worker w that has crashed since, and so responds to nothing.
 //
-// The tests of this file are about messages that arrive late, or out of order.
+// The tests of this file are about messages that arrive late, or out of order. A stage is a manager with a scripted
+// gate and worker. s.runs and s.closes have the manager's requests to run an attempt and to close its stream. With the
+// field next, the gate's response to a close allows a successor, within the time left.
 func (s *stage) registerCrashed() {
 	endpoint, err := s.env.Listen("tcp", "p:2")
 	require.NoError(s.run, err)
@@ -68,7 +70,7 @@ func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
 			return
 		}
 		first := unopened(s)
-		first.More, first.Shares[0].Workflow.Name = true, "first"
+		first.More, first.Shares[0].Workflow.Name = true, "first" // More: further shares follow
 		s.adoptNow(first)
 		require.NoError(r, s.send(protocol.MethodOpen, open))
 		s.adoptNow(unopened(s))
@@ -81,7 +83,7 @@ func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
 func TestAnAdoptedAttemptIsClosedIfItsWorkerReportsItsEndAndNeverRegisters(t *testing.T) {
 	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		s.adoptNow(s.adoption())
-		s.ended("j")
+		s.ended("j") // The worker reports that its attempt has completed.
 		s.sleep(certain + 2*time.Second)
 		require.Len(r, s.closes, 2)
 		require.Equal(r, protocol.EndLost, s.last().Attempts[0].State)
@@ -108,7 +110,7 @@ func TestNoLoadStartsWhileWorkersAreToldThatThereIsNoGate(t *testing.T) {
 // A worker that is shutting down declines a run request. Its response may overtake the heartbeat that says that the
 // worker leaves.
 func TestAWorkerThatDeclinesIsNotChosenAgain(t *testing.T) {
-	left := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
+	left := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true} // Rest: a successor may continue
 	playAll(t, stage{running: left, next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Second)

@@ -30,6 +30,8 @@ func TestARefusedDispatchTakesNothing(t *testing.T) {
 		}},
 	} {
 		t.Run(refusal.why, func(t *testing.T) {
+			// playAll runs the script against a manager, under several seeds. The stage acts as its gate and its
+			// worker.
 			playAll(t, stage{}, func(r *check.Run, s *stage) {
 				s.start("j", 1) // of two cores
 				before := s.program.taken()
@@ -50,6 +52,7 @@ func TestARefusedDispatchTakesNothing(t *testing.T) {
 // The manager allocates cores for the successor of a lost attempt before it asks the gate to approve the successor. If
 // the gate refuses, the manager must free these cores.
 func TestASuccessorThatTheGateRefusesHasNoCores(t *testing.T) {
+	// The gate says that a successor may be requested for the minute that is left of the plan, but refuses the request.
 	set := stage{next: true, left: time.Minute, refuseNext: true}
 	playAll(t, set, func(r *check.Run, s *stage) {
 		s.start("j", 2)

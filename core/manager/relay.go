@@ -83,11 +83,12 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 		}
 		m.encoded = wire.Append(m.encoded[:0], in)
 		size := len(m.encoded)
-		if m.standing.phase == standby {
+		if m.standing.phase == standby { // Another manager leads the datacenter.
 			m.counters.reportsDropped.Add(1) // the worker will resend the report to the leading manager
 			return
 		}
 		full := m.relay.entries+len(in.Entries) > m.config.RelayBuffer || m.relay.bytes+size > m.config.relayBytes()
+		// A manager that shuts down accepts reports only in the first half of its time for that.
 		if full || m.leaving.HalfOver(m.env.Now()) {
 			m.counters.reportsDropped.Add(1)
 			m.env.Note(fact.Queue{
@@ -104,11 +105,12 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 			e := &in.Entries[i]
 			m.relay.urgent = m.relay.urgent || e.Final
 			if a := m.find(e.Stream); a != nil {
+				// e.K is the entry's window. a.reported says whether the attempt has sent any entry, or its final one.
 				a.through, a.reported = max(a.through, e.K), a.reported.after(e.Final)
 				a.share.job.followWorker(e.At, m.env.Now())
 			}
 		}
-		m.publish()
+		m.publish() // makes the backpressure level, which depends on the buffer, visible to other tasks
 	})
 }
 
@@ -217,7 +219,7 @@ func (m *Manager) gateMarks(_ core.Address, in *protocol.Marks, _ rpc.Responder)
 				continue
 			}
 			if a := m.find(in.Marks[i].Stream); a != nil {
-				a.applied = true
+				a.applied = true // The gate has all entries of the attempt, or wants no more.
 			}
 		}
 		for marks := in.Marks; len(marks) > 0; {

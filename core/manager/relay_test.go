@@ -27,7 +27,7 @@ func TestARelayFitsIntoOneMessageHoweverLargeItsEntriesAre(t *testing.T) {
 	require.InDelta(t, float64(10*size)/float64(config.relayBytes()), b.fill(config), 0.001)
 	taken := 0
 	for len(b.reports) > 0 {
-		relay := protocol.Relay{Reports: b.take(config.RelayMost)}
+		relay := protocol.Relay{Reports: b.take(config.RelayMost)} // the most entries in one relay
 		require.Less(t, len(wire.Marshal(&relay)), core.DefaultMessageLimit)
 		taken += len(relay.Reports)
 	}

@@ -24,7 +24,7 @@ type statement struct {
 // updateResult sets the result of a share, once all its attempts have ended. A result that changes gets the next
 // version number (Result.Count).
 func (m *Manager) updateResult(s *share) {
-	if !s.opened || !s.allEnded() {
+	if !s.opened || !s.allEnded() { // opened: the gate has allowed the load to start
 		return
 	}
 	next := s.describe(m.config.Datacenter)

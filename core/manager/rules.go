@@ -17,6 +17,9 @@ import (
 )
 
 // rules checks the invariants and obligations of a manager in simulated runs. In production it is a nil pointer.
+//
+// A member is a registered worker. m.expected has the jobs that the gate has named but not yet sent, and a job is
+// partial while the gate is still sending its shares. m.synced reports whether the manager knows all jobs.
 type rules struct {
 	*duty.Rules
 	m     *Manager
@@ -66,6 +69,7 @@ func (r *rules) beliefs() {
 				e.Believes(attempt, duty.Ended, a.state == stateFinished || a.state == stateConfirming)
 				e.BelievesUpTo(attempt, duty.Window, a.through)
 				e.Believes(attempt, duty.LastEntry, a.reported == lastEntry)
+				// a.applied says that the gate has all of the attempt's entries, or wants no more.
 				e.Believes(attempt, duty.HasAllEntries, a.applied)
 			}
 		}
@@ -104,12 +108,12 @@ func (r *rules) checkMembers() {
 	m := r.m
 	var held, allocated uint32
 	for _, x := range m.members {
-		held += x.held + x.sharing
+		held += x.held + x.sharing // the allocated cores, and the attempts without a core of their own
 		if x.removed.Load() {
 			r.Fail("calls to a member go on", "%v is a member, but is marked as removed", x)
 		}
 		r.AssertWakesBy(x.receivedAt.Add(m.config.giveUp()), "a timer gives up a silent worker", x.name)
-		for _, s := range x.unverified {
+		for _, s := range x.unverified { // streams that the worker runs, not yet checked against the jobs
 			if j := m.job(s.Job); m.synced() || j != nil && j.ended() {
 				r.Fail("reported load is checked as soon as possible", "%v of %v is unchecked; found %v, and %s", s, x,
 					j, r.describeStanding())

@@ -32,7 +32,7 @@ func TestLoadStopsWhenTheGateIsSilentForItsTimeoutEachTime(t *testing.T) {
 			s.sleep(3 * time.Second)
 			require.False(r, s.heartbeat().NoGate)
 		}
-		require.Empty(r, s.results, "its workers say how it ended")
+		require.Empty(r, s.results, "the manager waits for its workers to report the end")
 	})
 }
 
@@ -64,11 +64,13 @@ func TestAManagerWhoseGateWasNeverThereStopsWhatItsWorkersRun(t *testing.T) {
 // Workers keep the silence timeout that they got with an attempt, even after their manager restarts with other
 // settings. So the new manager, which adopts the job, must wait that long before it asks for a successor (s.nexts).
 func TestAShareKeepsTheSilenceThatItWasSplitWith(t *testing.T) {
-	const theirs = 40 * time.Second
+	const workersSilence = 40 * time.Second
+	// The gate tells the manager to adopt the job j. When it closes an attempt, it allows a successor (next), and says
+	// that 5 minutes are left.
 	set := stage{late: true, adopt: []string{"j"}, next: true, left: 5 * time.Minute}
 	playAll(t, set, func(r *check.Run, s *stage) {
 		adopted := s.adoption()
-		adopted.Shares[0].Split.Silence = theirs
+		adopted.Shares[0].Split.Silence = workersSilence
 		adopted.Shares[0].Attempts[0].Final = true
 		s.adoptNow(adopted)
 		s.second(2)               // registers a second worker, with two cores
@@ -76,9 +78,9 @@ func TestAShareKeepsTheSilenceThatItWasSplitWith(t *testing.T) {
 		require.Empty(r, s.nexts)
 		s.sleep(3 * time.Second)
 		require.Len(r, s.nexts, 1)
-		require.Equal(r, theirs, s.runs[len(s.runs)-1].Silence)
+		require.Equal(r, workersSilence, s.runs[len(s.runs)-1].Silence)
 		split, err := s.dispatch("k", 1, 5)
 		require.NoError(r, err)
-		require.Equal(r, 15*time.Second, split.Silence, "a new share has the new one")
+		require.Equal(r, 15*time.Second, split.Silence, "a new share has the new manager's timeout")
 	})
 }

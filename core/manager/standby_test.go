@@ -17,15 +17,18 @@ import (
 // registration. The constant certain is the time after which a worker without acknowledged heartbeats has certainly
 // stopped.
 func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
+	// With next, the gate allows successors for closed attempts; left is the time that is left of their plan.
 	set := stage{late: true, leads: &protocol.GateHello{GateBoot: 3, Standby: true}, next: true, left: time.Minute}
 	playAll(t, set, func(r *check.Run, s *stage) {
 		hello := workerHello("w", 1, 2)
+		// Several says that the worker knows several managers.
 		hello.Several = check.Draw(r, "it knows several managers", true, false)
 		_, err := call[protocol.ManagerReply](s, protocol.MethodWorkerRegister, &hello)
 		require.ErrorIs(r, err, rpc.NotOwner)
 		_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
-		require.ErrorIs(r, err, rpc.Busy, "the one that leads must learn of it")
+		require.ErrorIs(r, err, rpc.Busy, "the leading manager must learn of the job's end")
 
+		// GateHello.Earlier is for how long earlier managers of the datacenter may still respond to workers.
 		earlier := 10 * time.Second
 		s.leads = &protocol.GateHello{GateBoot: 3, Incarnation: 2, Term: 2, Earlier: earlier, Adopt: []string{"j"}}
 		leads := s.env.Now()
@@ -50,14 +53,14 @@ func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
 		s.sleep(2 * time.Second)
 		s.replaced = false
 		s.sleep(2 * time.Second)
-		require.Empty(r, s.stops, "its load runs on")
+		require.Empty(r, s.stops, "the worker's load is not stopped")
 		_, err := s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy, "the gate has not handed the jobs over")
 		runs := len(s.runs)
 		s.register(1)
 		s.adoptNow(s.adoption())
 		s.sleep(time.Second)
-		require.Len(r, s.runs, runs+2, "it asks for the state of both attempts")
+		require.Len(r, s.runs, runs+2, "the manager asks for the state of both attempts")
 		require.Empty(r, s.closed)
 	})
 }
@@ -102,12 +105,14 @@ func TestAManagerAsksANewGateWhichJobsAreLeftToExpect(t *testing.T) {
 func TestAManagerRegistersAtAGateThatIsSlow(t *testing.T) {
 	playAll(t, stage{late: true, slow: 1800 * time.Millisecond}, func(r *check.Run, s *stage) {
 		s.sleep(20 * time.Second)
-		require.Equal(r, "dc", s.beatIn.Datacenter, "it sends no heartbeats")
+		require.Equal(r, "dc", s.beatIn.Datacenter, "the manager has sent no heartbeat")
 	})
 }
 
 // A request can be delayed on its way until another gate leads, or this manager has registered again.
 func TestRequestsThatWereMeantForAnotherManagerAreRefused(t *testing.T) {
+	// given is the incarnation that the gate gives this manager. Each request names the incarnation that it is meant
+	// for.
 	playAll(t, stage{given: 5}, func(r *check.Run, s *stage) {
 		adopt := s.adoption()
 		for _, c := range []struct {
@@ -159,13 +164,14 @@ func TestAManagerWithoutAGateGivesUpOnlyWorkersThatAreSilent(t *testing.T) {
 		require.False(r, reply.Unknown)
 		require.Empty(r, s.closed)
 		s.sleep(certain + 2*time.Second)
-		require.Len(r, s.closed, 1, "now it is silent")
+		require.Len(r, s.closed, 1, "the attempt is closed once its worker is silent")
 	})
 }
 
 func TestTheLoadOfWorkersThatHaveCertainlyEndedContinuesAtOnce(t *testing.T) {
 	set := stage{
 		late: true, adopt: []string{"j"}, next: true, left: time.Minute,
+		// WorkersEnded says that the workers of earlier managers ran in those managers' processes, and have ended too.
 		configure: func(c *Config) { c.WorkersEnded = true },
 	}
 	playAll(t, set, func(r *check.Run, s *stage) {

@@ -22,6 +22,7 @@ func TestAWorkerPassesOnOnlyOrdersThatAGateHasSigned(t *testing.T) {
 		require.NoError(r, err)
 		signed := func(role, job string) stops.Order {
 			peer.SetIdentity("p", role)
+			// Permitted says that a gate has found that the client may cancel the job.
 			return stops.Order{Job: job, Permitted: true}.SignedBy(endpoint)
 		}
 		passesOn := func(o stops.Order) bool {
@@ -32,7 +33,7 @@ func TestAWorkerPassesOnOnlyOrdersThatAGateHasSigned(t *testing.T) {
 			})
 			require.NoError(r, err)
 			s.sleep(10 * time.Millisecond)
-			return reply.Stops.Stops("j", nil)
+			return reply.Stops.Stops("j", nil) // whether the reply has an order to cancel the job
 		}
 		altered := signed("gate", "another")
 		altered.Job = "j"
@@ -62,6 +63,7 @@ func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
 		})
 		require.NoError(r, err)
 		s.sleep(s.program.config.answersWithoutGate())
+		// Several says that the worker knows other managers, to which it can go.
 		_, err = rpc.Call[protocol.ManagerReply](s.env.Context(), worker, "m:1", core.Critical,
 			protocol.MethodWorkerHeartbeat, &protocol.WorkerHeartbeat{Worker: "other", Incarnation: 1, Several: true})
 		require.ErrorContains(r, err, "no gate has responded")

@@ -18,7 +18,9 @@ import (
 //
 // The fixture stage (node_test.go) plays the gate and the worker "w". s.cutOff makes the worker end its attempt early,
 // with load left for a successor. s.register(2) registers a new process under the worker's name. s.nexts and s.closes
-// have the manager's requests to open a successor and to close an attempt.
+// have the manager's requests to open a successor and to close an attempt. The fields next and left are the gate's
+// response to a close: a successor is allowed, and the plan has that much time left. With holdNext, the gate does not
+// respond to requests for a successor.
 func TestWhatHappensWhileASuccessorIsRequested(t *testing.T) {
 	set := stage{next: true, left: time.Minute, holdNext: true, leads: inTerm(1)}
 	script := func(name string, f func(r *check.Run, s *stage)) {
@@ -44,7 +46,7 @@ func TestWhatHappensWhileASuccessorIsRequested(t *testing.T) {
 		s.holdNext, s.next = false, false
 		s.sleep(10 * time.Second)
 		require.Equal(r, "its worker is gone", s.closes[1].Reason)
-		require.True(r, s.closes[1].Stopped, "it was never asked to run")
+		require.True(r, s.closes[1].Stopped, "no worker was asked to run the successor")
 		require.Len(r, s.runs, 1)
 	})
 	script("another manager leads", func(r *check.Run, s *stage) {
@@ -71,7 +73,7 @@ func TestAManagerThatStandsByForgetsWhatIsOutOfDate(t *testing.T) {
 		m.commands.Do(m.standBy)
 		s.sleep(2 * time.Second)
 		require.Empty(r, s.relays)
-		require.Zero(r, m.lostWorkers[0].answeredAt, "the other manager may respond to it")
+		require.Zero(r, m.lostWorkers[0].answeredAt, "the new leader may respond to the lost worker")
 		require.False(r, m.awaitsJobs.Load())
 	})
 }
@@ -137,7 +139,7 @@ func TestOnlyAnAttemptThatTheGateMayLackIsClosedWhenItsWorkerIsLost(t *testing.T
 	for ended, closes := range map[bool]int{true: 0, false: 1} {
 		playExact(t, stage{}, func(r *check.Run, s *stage) {
 			s.start("j", 1)
-			s.ended("j")
+			s.ended("j")                                                              // the worker reports completion
 			s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndFailed}) // The first report holds.
 			marks := []protocol.Mark{{Stream: streamOf("j"), Ended: ended}}
 			s.notify(protocol.MethodGateMarks, &protocol.Marks{Marks: marks})

@@ -28,13 +28,13 @@ func afterClose(end protocol.EndState, confirming bool, closed protocol.StreamCl
 	case end == protocol.EndFailed || end == protocol.EndStopped:
 		return end, false // the next attempt would end in the same way
 	}
-	return end, closed.Next
+	return end, closed.Next // Next: the gate allows a successor
 }
 
 // awaitSuccessor makes a closed attempt wait for another attempt to run the remainder. left is the time until the plan
 // ends.
 func (m *Manager) awaitSuccessor(a *attempt, left time.Duration) {
-	a.apply(remainderLeft)
+	a.apply(remainderLeft) // apply passes an event to the attempt's state machine
 	a.successor = &successor{endsAt: m.env.Now().Add(left)}
 	m.freeCores(a)
 	m.waiting = append(m.waiting, a)
@@ -55,6 +55,8 @@ func (m *Manager) startSuccessors(now core.Instant) {
 		case !m.synced():
 			return false
 		}
+		// spare picks a worker with room for the load. It must understand the share's version of the job format
+		// (edition).
 		x := m.members.spare(a.share.edition())
 		if x != nil {
 			m.openSuccessor(a, x)
@@ -116,10 +118,10 @@ func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answer
 	next.apply(gateOpens)
 	next.stream.Attempt, next.beganAt = opened.Attempt, answered.Add(-opened.Elapsed)
 	next.beganAt = min(next.beganAt, a.beganAt) // the gate's clock may have fallen behind since the request
-	next.ahead = opened.Ahead
+	next.ahead = opened.Ahead                   // the arrivals that earlier attempts may have sent beyond the plan
 	if opened.Plan != nil {
-		next.shard.Plan.Done = opened.Plan.Done
-		m.change(a.share, opened.Plan.Changes) // the gate computed opened.Ahead with these changes
+		next.shard.Plan.Done = opened.Plan.Done // the iterations that users have started on earlier workers
+		m.change(a.share, opened.Plan.Changes)  // the gate computed opened.Ahead with these changes
 	}
 	a.share.attempts[a.stream.Shard] = next
 	if j.ended() {

@@ -12,7 +12,7 @@ import (
 func (m *Manager) awaitAdoptions(jobs []string) {
 	m.expected = slices.DeleteFunc(slices.Clone(jobs), func(id string) bool {
 		j := m.job(id)
-		return j != nil && !j.partial
+		return j != nil && !j.partial // partial: the gate is still sending the job's shares
 	})
 	m.idleJobs = nil
 	m.adoptionArrived("")
@@ -31,7 +31,7 @@ func (m *Manager) adoptionArrived(job string) {
 }
 
 // synced reports whether the manager knows all jobs that its predecessor knew. Until then an unknown job may still
-// arrive, and cores that seem free may be in use.
+// arrive, and cores that seem free may be in use. m.standing is the state of the manager's registration with the gate.
 func (m *Manager) synced() bool { return m.standing.knowsJobs() && len(m.expected) == 0 }
 
 func (m *Manager) notSynced() error {
@@ -124,5 +124,5 @@ func (m *Manager) continues(job string) bool {
 	if j := m.job(job); j != nil {
 		return !j.ended()
 	}
-	return slices.Contains(m.idleJobs, job)
+	return slices.Contains(m.idleJobs, job) // idle jobs have no load here yet, but may get some later
 }

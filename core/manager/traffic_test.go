@@ -194,7 +194,7 @@ func TestTheGateLearnsAtOnceOfMoreCoresAndOfTheShutdown(t *testing.T) {
 		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 3, Leaving: true})
 		require.Equal(r, []uint32{5, 1}, told())
 		require.Equal(r, counts{"live": 1, "leaving": 1}, roletest.Counts(s.program.Workers()))
-		s.ended("j")
+		s.ended("j") // the worker reports that the attempt has completed
 		require.Equal(r, []uint32{5, 2}, told())
 		s.start("k", 1)
 		s.manager.Stop()
@@ -209,6 +209,7 @@ func TestAManagerWakesByItselfToEndAndForgetAJobThatItsGateNeverEnds(t *testing.
 		dispatch := dispatchOf("j", 2, 5)
 		dispatch.Deadline = 5 * time.Second
 		require.NoError(r, s.send(protocol.MethodDispatch, dispatch))
+		// giveUp is the time after a worker's last acknowledged heartbeat at which its attempts are given up.
 		s.sleep(s.program.config.giveUp() / 2)
 		s.heartbeat()
 		s.sleep(s.program.config.giveUp()/2 + dispatch.Deadline - moment)
@@ -237,6 +238,7 @@ func TestAManagerWakesByItselfWhenAWorkerIsSilent(t *testing.T) {
 }
 
 func TestAManagerWakesByItselfWhenThePlanOfAWaitingAttemptEnds(t *testing.T) {
+	// The gate's response to a close allows a successor (next), and says how much time of the plan is left.
 	asleep(t, stage{next: true, left: 5 * time.Second}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Leaving: true})
@@ -254,7 +256,7 @@ func TestAManagerWakesByItselfWhenThePlanOfAWaitingAttemptEnds(t *testing.T) {
 func TestAManagerWakesByItselfWhenALostWorkerHasCertainlyStopped(t *testing.T) {
 	asleep(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
-		stopped := s.answered.Add(s.program.config.giveUp())
+		stopped := s.answered.Add(s.program.config.giveUp()) // answered: when that heartbeat was sent
 		s.sleep(200 * time.Second)
 		s.register(2)
 		s.sleep(stopped.Add(time.Second).Sub(s.env.Now()))
@@ -270,7 +272,7 @@ func TestManagerPollsTheWorkerOfAnEndedJob(t *testing.T) {
 		s.sleep(time.Second)
 		s.endJob("j")
 		s.endJob("j")
-		s.sleep(s.program.config.RetryMost - moment)
+		s.sleep(s.program.config.RetryMost - moment) // RetryMost is the longest wait between two tries of a call.
 		require.Len(r, s.runs, 1)
 		s.sleep(3 * s.program.config.RetryMost)
 		require.Len(r, s.runs, 4)
@@ -328,6 +330,7 @@ func TestAChangeWaitsForTheAdoptionOfItsShare(t *testing.T) {
 		require.NoError(r, s.open(nil))
 		require.NoError(r, s.open(pause))
 		require.NoError(r, s.open(nil), "a late duplicate")
+		// Ahead is the number of arrivals that earlier attempts may have sent beyond the plan.
 		last.Shares[0].Attempts[1].Cores, last.Shares[0].Attempts[1].Ahead = 2, 9
 		s.adoptNow(last)
 		s.sleep(moment)
@@ -344,6 +347,7 @@ func TestASuccessorGetsThePlanWithWhichTheGateHasOpenedIt(t *testing.T) {
 	set := stage{next: true, left: time.Minute, opened: protocol.NextOpened{Plan: &load.Plan{Changes: pause}, Ahead: 9}}
 	playExact(t, set, func(r *check.Run, s *stage) {
 		s.start("j", 1)
+		// Stamp is the send time of the worker's heartbeat. The manager returns it in its run requests.
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Stamp: 77})
 		s.cutOff()
 		s.sleep(2 * moment)
@@ -360,7 +364,7 @@ func TestRareBranchesChangeWhenAndWhatIsRelayed(t *testing.T) {
 		"manager/withholds-hints": 100 * time.Millisecond,
 	} {
 		set := stage{configure: func(c *Config) { c.RelayEvery = 100 * time.Millisecond }}
-		set.seen.Taken = []string{branch}
+		set.seen.Taken = []string{branch} // the rare branches that the manager takes
 		asleep(t, set, func(r *check.Run, s *stage) {
 			s.start("j", 1)
 			s.report(5, false)

@@ -18,7 +18,7 @@ func FuzzDecode(f *testing.F) {
 		fill(reflect.ValueOf(m).Elem(), &next)
 		encoded := wire.Marshal(m)
 		f.Add(uint8(i), encoded)
-		for _, data := range need.Mutations(need.Of(0, 200), encoded) {
+		for _, data := range need.Mutations(need.Of(0, 200), encoded) { // 200 mutations, or none in a quick run
 			f.Add(uint8(i), data)
 		}
 		if n := len(encoded); n > 2 {

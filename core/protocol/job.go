@@ -115,7 +115,7 @@ func (m *WorkflowSpec) HasIterations() bool {
 }
 
 // Requests returns how many requests the workflow sends if all succeed. known is false if that depends on a function,
-// or on how the target responds.
+// or on how the target responds, as it does for an Uncounted plan (users without a number of iterations).
 func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 	arrivals := m.Plan.Arrivals()
 	switch {
@@ -128,7 +128,7 @@ func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 		switch {
 		case s.Tries > 1, s.RenewOn != "":
 			return 0, false
-		case !s.Once || !m.Plan.Closed:
+		case !s.Once || !m.Plan.Closed: // Each user takes a Once step, such as a login, only once.
 			n += arrivals
 		case s.Every > 0:
 			return 0, false

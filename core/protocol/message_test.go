@@ -126,7 +126,7 @@ func TestStatesHaveNamesAndTheLastFiveAreTerminal(t *testing.T) {
 	}
 	require.Len(t, names, int(JobPartial)+1)
 	require.Equal(t, 5, ends)
-	require.False(t, (JobPartial + 1).Known(), "a peer's own state is not one of ours")
+	require.False(t, (JobPartial + 1).Known(), "a state that only a later version has is unknown")
 	require.Equal(t, "?", (JobPartial + 1).String())
 	for e := EndUnknown; e <= EndCancelled; e++ {
 		require.NotEqual(t, "?", e.String())

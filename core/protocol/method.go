@@ -8,8 +8,8 @@ const (
 	MethodList      = "job.list"
 	MethodCancel    = "job.cancel"
 	MethodChange    = "job.change"
-	MethodKept      = "result.list"
-	MethodKeptFile  = "result.file"
+	MethodKept      = "result.list" // lists the results that a gate has stored
+	MethodKeptFile  = "result.file" // fetches a part of one stored result
 	MethodPush      = "client.push"
 
 	MethodManagerRegister  = "manager.register"

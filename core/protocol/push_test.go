@@ -78,7 +78,7 @@ func TestAJobResultCountsRequestsRatherThanIterations(t *testing.T) {
 		"steps without requests": {earlier, nil, true, 1 + 2},
 	} {
 		job := protocol.JobResult{Workflows: []protocol.WorkflowResult{plain, c.second}, Requests: c.ofJob}
-		job.Books.Sum.Applied.OK = 2
+		job.Books.Sum.Applied.OK = 2 // the job's total of successful iterations, as the gate has counted them
 		require.Equal(t, c.iterations, c.second.HasIterations(), name)
 		require.Equal(t, c.iterations, job.HasIterations(), name)
 		require.Equal(t, c.ok, job.InRequests().Counts.OK, name)

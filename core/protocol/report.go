@@ -220,8 +220,9 @@ func (m *NextAttempt) Fields(c *wire.Coder) {
 type NextOpened struct {
 	Attempt uint32
 	Elapsed time.Duration // at the response
-	Plan    *load.Plan    // the shard's plan, if it was changed or its field Done is set; otherwise nil
-	Ahead   uint64        // how many arrivals earlier attempts may have sent beyond the plan; see load.Assignment
+	// The shard's plan, if it was changed or records how many iterations its users have done; otherwise nil.
+	Plan  *load.Plan
+	Ahead uint64 // how many arrivals earlier attempts may have sent beyond the plan; see load.Assignment
 }
 
 // Fields implements wire.Message.

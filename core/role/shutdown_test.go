@@ -30,7 +30,7 @@ func TestAShutdownHasTwoHalves(t *testing.T) {
 	require.False(t, stop.Over(40*second-1))
 	require.True(t, stop.Over(40*second))
 	stop.Begin(20*second, time.Hour)
-	require.True(t, stop.Over(40*second), "who is asked twice has no more time")
+	require.True(t, stop.Over(40*second), "a second Begin does not extend the time limit")
 	var atOnce role.Shutdown
 	atOnce.Begin(0, 0)
 	require.True(t, atOnce.HalfOver(0) && atOnce.Over(0))

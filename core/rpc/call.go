@@ -44,12 +44,13 @@ func (n *Node) call(ctx context.Context, to core.Address, class core.Class, meth
 	}
 	id, deadline := c.id, n.env.Now().Add(left) // c is reused once this call has ended
 	f := frame{id: id, timeout: left, method: method, body: body}
+	// preloaded has the large parts of the body that Preload has sent ahead.
 	if after, is := ctx.(*deadlineContext); is && after.preloaded != nil {
 		f = withReferences(f, after.preloaded)
 	}
 	err = n.sendWithin(ctx, left, timed, to, class, f)
 	if err != nil {
-		n.calls.take(c, true)
+		n.calls.take(c, true) // true: give up the call, which frees its slot
 		definite := errors.Is(err, core.ErrDefinite)
 		return nil, &CallError{To: to, Method: method, Definite: definite, Cause: err}
 	}
@@ -127,7 +128,7 @@ func (n *Node) giveUp(deadline core.Instant, to core.Address, class core.Class, 
 	}
 	n.env.Go("rpc/cancel", func() {
 		defer n.cancelling.Add(-1)
-		ctx, cancel := n.env.WithTimeout(n.life, cancelTimeout)
+		ctx, cancel := n.env.WithTimeout(n.life, cancelTimeout) // n.life ends when Serve returns
 		defer cancel()
 		if err := n.send(ctx, to, class, frame{kind: cancellation, id: id}); err != nil {
 			n.counters.unsent.Add(1)

@@ -18,8 +18,8 @@ type Config struct {
 	// Timeout is the time limit of a call whose context has no deadline from WithTimeout of this package, 1 ms to
 	// 1 h; 0 means 5 s.
 	Timeout time.Duration
-	// Grace is how long the requests in flight may take when the node shuts down, at most 1 h. Meanwhile new
-	// requests get the response Busy, except those of inline handlers. After it the contexts of handlers end, they get
+	// Grace is how long the requests in flight may take when the node shuts down, at most 1 h. Meanwhile new requests
+	// get the response Busy, except the requests for inline handlers. After it the contexts of handlers end, they get
 	// another second to respond, and the endpoint is closed. 0: Serve ends at once. See [Node.Wait].
 	Grace time.Duration
 	// Permit decides about requests and notifications of peers with a certificate. nil: all may send everything.

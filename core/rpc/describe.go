@@ -40,7 +40,7 @@ func (d *describer) describe(m core.Message) string {
 	if m.Class == core.Normal {
 		size = fmt.Sprintf("%d bytes", len(m.Body))
 	}
-	if f.kind == request || f.kind == preloadedRequest {
+	if f.kind == request || f.kind == preloadedRequest { // preloaded: parts of its body were sent in advance
 		if d.methods == nil || len(d.methods) == maxDescribed {
 			d.methods = map[uint64]string{}
 		}

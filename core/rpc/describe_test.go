@@ -59,7 +59,7 @@ func TestTraceDescribesRequestsAndResponses(t *testing.T) {
 	assert.Regexp(t, `^b → a reply greet `+call+`, \d+ bytes$`, sent[1])
 	assert.NotContains(t, sent[2], call, "another call has another number")
 	assert.Regexp(t, `^b → a refusal greet #[0-9a-f]{4} "no name", \d+ bytes$`, sent[3])
-	assert.Regexp(t, `^b → a error greet #[0-9a-f]{4} "disk full", \d+ bytes$`, sent[5], "it may have had an effect")
+	assert.Regexp(t, `^b → a error greet #[0-9a-f]{4} "disk full", \d+ bytes$`, sent[5], "an error is no refusal")
 }
 
 func TestBytesOfAnotherProtocolAreOnlyCounted(t *testing.T) {

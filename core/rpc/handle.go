@@ -46,7 +46,7 @@ func (n *Node) register(name string, m *method) {
 	}
 	m.name, m.task = name, "rpc/"+name
 	n.methods[name] = m
-	if r, is := n.env.(reporter); is {
+	if r, is := n.env.(reporter); is { // The simulator names the task in its reports.
 		r.DeclareTask(m.task)
 	}
 }
@@ -67,7 +67,7 @@ func (n *Node) dispatch(ctx context.Context, r Responder, f *frame) {
 		}
 	}
 	body, err := f.body.bytes, error(nil)
-	if f.kind == preloadedRequest {
+	if f.kind == preloadedRequest { // Parts of the body were sent in advance.
 		body, err = n.wholeBody(r, f)
 	}
 	switch {

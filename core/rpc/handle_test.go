@@ -26,7 +26,7 @@ func TestDeadlineTravelsOnAsTheTimeThatIsLeft(t *testing.T) {
 		// watch waits for the handler's context to end.
 		watch := func(env core.Env, ctx context.Context) observation {
 			before := env.Now()
-			left, ok := rpc.Left(env, ctx)
+			left, ok := rpc.Left(env, ctx) // the time until the deadline of ctx
 			assert.True(t, ok)
 			err := env.Sleep(ctx, time.Hour)
 			return observation{left: left, took: env.Now().Sub(before), err: err}
@@ -106,12 +106,12 @@ func TestCancellationRacesTheReply(t *testing.T) {
 					replied++
 				} else {
 					assert.ErrorIs(t, err, context.Canceled)
-					assert.Less(t, env.Now().Sub(end), 250*ms, "with stalls")
+					assert.Less(t, env.Now().Sub(end), 250*ms, "only stalls may delay the return")
 					cancelled++
 				}
 				runToEnd(env) // CallsIn is 1: the handler must have ended before the next call
 			}
-			assert.LessOrEqual(t, n.Counters().LateReplies, uint64(10-received), "a reply was sent to nobody")
+			assert.LessOrEqual(t, n.Counters().LateReplies, uint64(10-received), "a cancelled handler has replied")
 			assert.Zero(t, b.Counters().Busy)
 		})
 	})
@@ -168,7 +168,7 @@ func TestTasksThatSendCancellationsAreBounded(t *testing.T) {
 				w.Cut("a", "b")
 			})
 			giveUp("c:1", func() {})
-			assert.EqualValues(t, 1, n.Counters().Unsent, "that of c, over the bound")
+			assert.EqualValues(t, 1, n.Counters().Unsent, "the cancellation for c exceeds CallsOut")
 			_ = env.Sleep(env.Context(), 2*time.Second)
 			assert.EqualValues(t, 2, n.Counters().Unsent)
 			giveUp("c:1", func() {})
@@ -263,7 +263,7 @@ func TestInlineHandlerSeesMessagesInOrderAndMayAnswerLater(t *testing.T) {
 			serve(env, rpc.Config{CallsIn: 1}, func(n *rpc.Node) {
 				n.HandleInline("note", func(from core.Address, body []byte, r rpc.Responder) {
 					assert.Equal(t, core.Address("a"), from)
-					assert.False(t, r.Waited())
+					assert.False(t, r.Waited()) // the sender of a notification waits for no response
 					assert.Zero(t, r.Left())
 					r.Answer(body)
 					notes = append(notes, body...)
@@ -306,7 +306,7 @@ func TestInlineHandlerSeesMessagesInOrderAndMayAnswerLater(t *testing.T) {
 			assert.NoError(t, g.Wait())
 			runToEnd(env)
 			assert.Equal(t, want, notes)
-			assert.Equal(t, rpc.Counters{LateReplies: 2}, n.Counters(), "the second answers, and no other")
+			assert.Equal(t, rpc.Counters{LateReplies: 2}, n.Counters(), "only the duplicate replies are late")
 		})
 	})
 }

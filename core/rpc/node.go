@@ -57,7 +57,7 @@ func New(env core.Env, endpoint core.Endpoint, config Config) (*Node, error) {
 	if config.Preloads {
 		n.methods[methodPreload] = &method{name: methodPreload, inline: n.takePiece}
 	}
-	if r, is := env.(reporter); is {
+	if r, is := env.(reporter); is { // The simulator's Env is a reporter: it describes messages in its reports.
 		r.DescribeMessages(new(describer).describe)
 	}
 	return n, nil

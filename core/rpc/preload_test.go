@@ -102,7 +102,7 @@ func TestAPreloadOutlastsItsTimeoutAndCrossesTheLinkOnce(t *testing.T) {
 		assert.NoError(t, u.post(u.env.Context(), l))
 		assert.True(t, slices.EqualFunc(u.received, [][]byte{wire.Marshal(l), wire.Marshal(l)}, bytes.Equal))
 		assert.Less(t, u.carried, 2<<20+40<<10)
-		assert.Less(t, u.largest, 32<<10, "a piece delays other messages")
+		assert.Less(t, u.largest, 32<<10, "a larger piece would delay other messages")
 	})
 }
 

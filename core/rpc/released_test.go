@@ -77,7 +77,7 @@ func echoInline(n *rpc.Node) {
 }
 
 func TestACallerOfTheReleasedVersionIsAnswered(t *testing.T) {
-	if need.Record() != "" {
+	if need.Record() != "" { // The flag -record names a folder for new test data.
 		recordConversation(t)
 		return
 	}

@@ -61,7 +61,8 @@ func (p RetryPolicy) Call(ctx context.Context, env core.Env, call func(context.C
 	}
 }
 
-// IsPermanent reports whether a retry is pointless: the peer refused, and not because it was busy or standing by.
+// IsPermanent reports whether a retry is pointless: the peer refused, so that the request certainly had no effect
+// (Code.Definite), and not because it was busy or standing by.
 func IsPermanent(err error) bool {
 	var answer *RemoteError
 	return errors.As(err, &answer) && answer.Code.Definite() && answer.Code != Busy && answer.Code != StandBy

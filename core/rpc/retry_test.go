@@ -20,7 +20,7 @@ import (
 
 func TestWaitsDoubleWithinTheirBounds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		policy := rpc.RetryPolicy{First: 100 * time.Millisecond, Most: 2 * time.Second}
+		policy := rpc.RetryPolicy{First: 100 * time.Millisecond, Most: 2 * time.Second} // Most is the longest wait.
 		failed := rapid.IntRange(1, 1000).Draw(t, "failed")
 		wait := policy.Wait(rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)), failed)
 		require.GreaterOrEqual(t, wait, time.Duration(0))
@@ -56,8 +56,8 @@ func TestCallEndsOnAReplyARefusalOrWhenTheCallerGivesUp(t *testing.T) {
 				w.Workload(w.AddNode("n", func(core.Env) {}), "caller", func(env core.Env) {
 					policy := rpc.RetryPolicy{Timeout: time.Second, First: time.Millisecond, Most: time.Second}
 					err := policy.Call(env.Context(), env, func(ctx context.Context) error {
-						left, ok := rpc.Left(env, ctx)
-						require.True(r, ok && left <= time.Second, "no deadline to tell the callee")
+						left, ok := rpc.Left(env, ctx) // the time until the deadline
+						require.True(r, ok && left <= time.Second, "the attempt's context lacks the policy's timeout")
 						calls++
 						return want.answers[calls-1]
 					}, func(failed int) bool { return failed < want.limit })

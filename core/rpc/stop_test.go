@@ -29,7 +29,7 @@ func TestAStoppedNodeFinishesItsRequestsWithinItsGrace(t *testing.T) {
 		"too long": {time.Minute, 5 * time.Second, rpc.Cancelled, "requests that were cancelled after 3s: 1"},
 	} {
 		simtest.CheckWith(t, simtest.Options{Scenario: name, Seeds: 20}, func(r *check.Run) {
-			w := r.World(sim.Config{Stalls: sim.Quiet()})
+			w := r.World(sim.Config{Stalls: sim.Quiet()}) // no task is ever delayed
 			stopped, waited := time.Duration(0), error(nil)
 			server := w.AddNode("server", func(env core.Env) {
 				node, err := rpc.Start(env, ":1", rpc.Config{Grace: 3 * time.Second}, func(node *rpc.Node) {
@@ -39,7 +39,7 @@ func TestAStoppedNodeFinishesItsRequestsWithinItsGrace(t *testing.T) {
 				})
 				require.NoError(r, err)
 				waited, stopped = node.Wait(), w.Now()
-				sim.Exit(env, time.Hour)
+				sim.Exit(env, time.Hour) // ends the process; the node would boot again after an hour
 			})
 			w.After(time.Second, "stop", server.Stop)
 			call := func(client string, at, takes time.Duration, want error) {

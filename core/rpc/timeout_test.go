@@ -59,7 +59,7 @@ func TestSendEndsAtTheCallsTimeoutAndLeaksNoTimer(t *testing.T) {
 			e.patience = 500 * ms
 			_, err = call(env.Context())
 			assert.NoError(t, err)
-			assert.ErrorIs(t, e.last.Err(), context.Canceled, "a timer is left")
+			assert.ErrorIs(t, e.last.Err(), context.Canceled, "the timer of the context of Send has leaked")
 		})
 	})
 }

@@ -42,7 +42,7 @@ func Call[Resp any, P message[Resp]](ctx context.Context, n *Node, to core.Addre
 func Notify(ctx context.Context, n *Node, to core.Address, class core.Class, method string,
 	m wire.Message) error {
 	err := n.notify(ctx, to, class, method, payload{message: m})
-	if n.traffic != nil {
+	if n.traffic != nil { // an optional observer of the node's messages
 		n.traffic.Notified(m, err)
 	}
 	return err

@@ -13,6 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
+// In this file, Entry.N is an entry's sequence number, Entry.K the number of its window, and Entry.Position the number
+// of arrivals that were due.
 func BenchmarkSketchAdd(b *testing.B) {
 	values := durations(1<<12, 50*time.Millisecond)
 	var s Sketch
@@ -156,7 +158,7 @@ func (f *feed) next() {
 		f.i = 0
 		f.now = f.now.Add(f.collector.config.Size)
 		for _, w := range f.collector.TakeClosed(f.now) {
-			f.collector.Logged(w.K, w.Revision)
+			f.collector.Logged(w.K, w.Revision) // the window is in the log of pushes, so Drop may forget it
 		}
 		f.collector.Drop(f.now)
 	}

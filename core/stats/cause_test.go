@@ -40,6 +40,7 @@ func TestSamplesAreCountedByCause(t *testing.T) {
 		{NotSent, 0, "too many open files", 2, ""},
 		{OK, 0, NoCause, 1, ""},
 	}
+	// Explain sorts the causes by frequency, and adds NoCause for the requests that have none.
 	require.Equal(t, want, tally.Causes.Explain(tally.Counts))
 	require.Equal(t, "status 200", want[0].String())
 	require.Equal(t, "connection refused", want[1].String())

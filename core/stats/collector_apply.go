@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Apply applies one entry from source if it is the next of its stream. It keeps no reference to e.
+// Apply applies one entry from source if it is the next of its stream. e.N is the entry's sequence number, and e.K is
+// the index of its window. Apply keeps no reference to e.
 func (c *Collector) Apply(e *Entry, source Source, now Time) Receipt {
 	c.advance(now)
 	r := c.apply(e, source)
@@ -123,7 +124,7 @@ func (c *Collector) count(s *stream, e *Entry, failures Failures) Receipt {
 		return Receipt{Result: AppliedUnwindowed, Late: late}
 	}
 	w.add(s, e, failures, len(c.groups))
-	c.touch(w)
+	c.touch(w) // records that the window has changed
 	if isLate {
 		return Receipt{Result: AppliedLate, Late: late}
 	}

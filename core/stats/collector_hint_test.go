@@ -21,7 +21,7 @@ func TestAHintClosesOnlyWhatEveryLiveDatacenterSaysIsComplete(t *testing.T) {
 	now := at(4)
 	c.Heard("west", now)
 	c.Complete("east", first+2, now)
-	require.Empty(t, c.TakeClosed(now), "west lives and has said nothing")
+	require.Empty(t, c.TakeClosed(now), "west is live and has sent no hint")
 	c.Complete("west", first, now)
 	require.Equal(t, []int64{0}, ks(c.TakeClosed(now)))
 	c.Complete("west", first+1, now)
@@ -32,7 +32,7 @@ func TestAHintClosesOnlyWhatEveryLiveDatacenterSaysIsComplete(t *testing.T) {
 	require.Equal(t, []int64{2}, ks(c.TakeClosed(now)), "east is behind")
 	c.Complete("west", first-9, now)
 	c.Complete("east", first+5, now)
-	require.Equal(t, []int64{3}, ks(c.TakeClosed(now)), "nobody takes back what he said")
+	require.Equal(t, []int64{3}, ks(c.TakeClosed(now)), "a lower hint does not undo a higher hint")
 	c.Apply(s.report(4, 1), testSource, now)
 	require.Empty(t, c.TakeClosed(now))
 	c.Gone("west", now)
@@ -70,7 +70,7 @@ func TestCompleteNeverClosesAWindowThatStartsTooFarAhead(t *testing.T) {
 	require.Equal(t, AppliedLate, c.Apply(s.report(20, 1), testSource, at(0)).Result)
 	require.Equal(t, AppliedUnwindowed, c.Apply(s.report(21, 1), testSource, at(0)).Result)
 	require.Equal(t, Applied, c.Apply(s.report(21, 1), testSource, at(1)).Result,
-		"the hint was for what could be known then")
+		"the hint covers only the windows that could have begun when it arrived")
 }
 
 func TestTheCollectorsTimeNeverGoesBack(t *testing.T) {

@@ -26,12 +26,14 @@ func TestEntriesFromASilenceCountInTheirWindows(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := newTestCollector(t, testStart)
 			s := opened(t, c, 0)
+			// at(n) is the time n windows after the test's start. s.report(k, n) returns the stream's next entry, which
+			// has n arrivals in window k.
 			c.Heard("east", at(0))
 			c.Apply(s.report(0, 1), testSource, at(0)) // the rest of the window is delayed
 			now := at(0)
 			for end := now.Add(test.silence); now < end; now = now.Add(time.Second) {
 				for _, w := range c.TakeClosed(now) {
-					c.Logged(w.K, w.Revision)
+					c.Logged(w.K, w.Revision) // The window is in the gate's push log, so Drop may forget it.
 				}
 				c.Drop(now)
 			}

@@ -16,7 +16,7 @@ type collectorState struct {
 	ended          bool
 	total          Counts
 	planned        uint64
-	outside        [UnwindowedReasons]Counts
+	outside        [UnwindowedReasons]Counts // the counts that are in no window, by reason
 	late           uint64
 	lag            Sketch
 	results        [Results]uint64
@@ -55,7 +55,7 @@ func (s *collectorState) Fields(c *wire.Coder) {
 func (d *datacenterState) Fields(c *wire.Coder) {
 	c.String(1, &d.name)
 	c.Int64(2, (*int64)(&d.lastMessage))
-	c.Bool(3, &d.hinted)
+	c.Bool(3, &d.hinted) // whether the datacenter has reported any window as complete
 	c.Int64(4, &d.through)
 	c.Int64(5, (*int64)(&d.silentSince))
 	c.Int64(6, (*int64)(&d.catchUp))
@@ -65,7 +65,7 @@ func (d *datacenterState) Fields(c *wire.Coder) {
 func (g *group) Fields(c *wire.Coder) {
 	c.String(1, &g.datacenter)
 	c.String(2, &g.workflow)
-	wire.Nested(c, 3, &g.outside)
+	wire.Nested(c, 3, &g.outside) // the counts that are in no window
 	wire.Nested(c, 4, &g.measures)
 	wire.List(c, 5, (*[]Cause)(&g.causes))
 	wire.List(c, 6, (*[]Step)(&g.steps))
@@ -119,7 +119,7 @@ func (l *windowList) Fields(c *wire.Coder) { wire.List(c, 1, &l.list) }
 func (w *window) Fields(c *wire.Coder) {
 	c.Int64(1, &w.k)
 	wire.Enum(c, 2, &w.revision)
-	wire.Enum(c, 3, &w.logged)
+	wire.Enum(c, 3, &w.logged) // the latest revision in the log of pushes
 	c.Bool(4, &w.dirty)
 	wire.List(c, 5, &w.parts)
 }
@@ -130,7 +130,7 @@ func (p *part) Fields(c *wire.Coder) {
 	wire.Enum(c, 2, &p.entries)
 	wire.Enum(c, 3, &p.merged)
 	wire.Nested(c, 4, &p.tally)
-	wire.Nested(c, 5, &p.taken)
+	wire.Nested(c, 5, &p.taken) // the counts when the window was last taken for a push
 }
 
 // State returns the collector's whole state, encoded, for RestoreCollector. Its cost is proportional to the streams

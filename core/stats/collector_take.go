@@ -22,6 +22,7 @@ func (c *Collector) NextClosing() (at Time, ok bool) {
 	}
 	k := c.held[c.open].k
 	at = c.config.Closing(k)
+	// d.hinted says that the datacenter has reported any windows as complete, and d.through is the last of them.
 	hasReported := func(d datacenterState) bool { return d.hinted && d.through >= k }
 	if !slices.ContainsFunc(c.datacenters, hasReported) {
 		return at, true

@@ -69,16 +69,16 @@ func TestOnlyTheNextEntryOfAnOpenStreamIsTaken(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Closing{s.stream, testSource, 2, Counts{OK: 3}, 3, false}, closing)
 	require.Equal(t, RefusedClosed, apply(three).Result)
-	require.Equal(t, Duplicate, apply(two).Result, "it was taken: the worker may forget it")
+	require.Equal(t, Duplicate, apply(two).Result, "an applied entry is still a duplicate after the close")
 	again, err := c.Close(s.stream, Due{Arrivals: 1000}, testStart.Add(time.Hour))
 	require.NoError(t, err)
 	require.Equal(t, closing, again)
-	accounting := c.Books()
+	accounting := c.Books() // the job's accounting: what was applied, and what is known to be missing
 	require.Equal(t, [Results]uint64{
 		RefusedForeign: 1, RefusedUnknown: 1, RefusedClosed: 1, Gap: 2, Duplicate: 2, Applied: 2,
 	}, accounting.Results)
 	require.EqualValues(t, 1, accounting.Accounts[0].RefusedEntries)
-	require.EqualValues(t, 6, accounting.Accounts[0].Unknown, "nine were due, three are applied")
+	require.EqualValues(t, 6, accounting.Accounts[0].Unknown, "of nine arrivals that were due, three are applied")
 }
 
 // The name of each case is a part of the expected error.
@@ -117,7 +117,7 @@ func TestAnEntryThatDoesNotFitBreaksItsStream(t *testing.T) {
 			require.Equal(t, Counts{OK: 6}, accounting.Applied)
 			require.Contains(t, accounting.Accounts[0].Broken, name)
 			r1 := Reconcile(&accounting, nil)
-			require.False(t, r1.Balanced())
+			require.False(t, r1.Balanced()) // Balanced: every planned arrival is accounted for
 			require.EqualValues(t, 1, r1.Sum.Broken)
 		})
 	}
@@ -145,9 +145,9 @@ func TestAWindowClosesAfterBothTolerancesAndIsTakenOnce(t *testing.T) {
 	require.Empty(t, c.TakeClosed(closing-1))
 	require.True(t, c.HasPending(closing))
 	require.Equal(t, []int64{0}, ks(c.TakeClosed(closing)))
-	require.Empty(t, c.TakeClosed(closing), "each revision has one taker")
+	require.Empty(t, c.TakeClosed(closing), "each revision of a window is returned only once")
 	held, open := c.Held()
-	require.Equal(t, [2]int{2, 1}, [2]int{held, open}, "it stays until it is dropped")
+	require.Equal(t, [2]int{2, 1}, [2]int{held, open}, "a closed window is held until it is dropped")
 
 	all := c.TakeAll(closing)
 	require.Equal(t, []int64{1}, ks(all))
@@ -159,7 +159,7 @@ func TestAWindowClosesAfterBothTolerancesAndIsTakenOnce(t *testing.T) {
 func TestAWindowClosesWhenItsLastDatacenterFallsSilent(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
-	c.Heard("other", testStart)
+	c.Heard("other", testStart) // the datacenter "other" is alive
 	silent := testStart.Add(c.config.LiveWithin + 1)
 	k := int64(c.config.LiveWithin/c.config.Size) - 1
 	entry := s.report(k, 1)
@@ -182,10 +182,10 @@ func TestALateEntryMakesTheNextRevision(t *testing.T) {
 	late := c.Apply(other.report(0, 2), testSource, now.Add(time.Second))
 	require.Equal(t, Receipt{AppliedLate, 2, 2050 * time.Millisecond, nil}, late)
 	require.Equal(t, AppliedLate, c.Apply(other.report(0, 3), testSource, now.Add(time.Second)).Result)
-	require.Equal(t, bytes, wire.Marshal(first), "a taken value never changes")
+	require.Equal(t, bytes, wire.Marshal(first), "a window that was returned never changes")
 	second := c.TakeClosed(now.Add(time.Second))
 	require.Equal(t, []int64{0}, ks(second))
-	require.EqualValues(t, 2, second[0].Revision, "it rises once a take, not once an entry")
+	require.EqualValues(t, 2, second[0].Revision, "the revision rises once per take, not once per entry")
 	require.EqualValues(t, 6, second[0].Counts().OK)
 	require.Len(t, second[0].Parts, 1)
 	require.EqualValues(t, 2, second[0].Parts[0].Streams)
@@ -217,8 +217,8 @@ func TestAnEntryThatFitsNoWindowIsCountedAsUnwindowed(t *testing.T) {
 
 	now = now.Add(time.Second)
 	c.End(now)
-	require.Equal(t, AppliedUnwindowed, apply2(t, c, now).Result)
-	require.Equal(t, []int64{oldest, 120}, ks(c.TakeClosed(now)), "an end closes all, and loses nothing")
+	require.Equal(t, AppliedUnwindowed, applySecondEntry(t, c, now).Result)
+	require.Equal(t, []int64{oldest, 120}, ks(c.TakeClosed(now)), "End closes all windows, and loses none")
 	require.Empty(t, c.TakeAll(now))
 	require.EqualValues(t, 7, c.Books().Unwindowed[Ended].OK)
 	require.ErrorIs(t, c.Open(testStream(77), testSource, now), ErrEnded)
@@ -229,8 +229,8 @@ func TestAnEntryThatFitsNoWindowIsCountedAsUnwindowed(t *testing.T) {
 	require.EqualValues(t, 24, totals[0].Unwindowed.OK)
 }
 
-// apply2 applies a second entry, with 7 arrivals, to the stream of shard 3.
-func apply2(t *testing.T, c *Collector, now Time) Receipt {
+// applySecondEntry applies a second entry, with 7 arrivals, to the stream of shard 3.
+func applySecondEntry(t *testing.T, c *Collector, now Time) Receipt {
 	s := &reporter{stream: testStream(3)}
 	s.last = Entry{N: 1, Cumulative: Counts{OK: 3}, Position: 3}
 	return c.Apply(s.report(120, 7), testSource, now)
@@ -244,10 +244,10 @@ func TestAWindowIsDroppedOnlyWhenItsNewestRevisionIsLogged(t *testing.T) {
 	c.Apply(s.report(1, 1), testSource, at(1))
 	now := at(0).Add(30 * time.Second)
 	c.Logged(c.config.Index(testStart), 9)
-	require.Zero(t, c.Drop(now), "what was never taken cannot have been logged")
+	require.Zero(t, c.Drop(now), "a window that was never taken cannot count as logged")
 	windows := c.TakeClosed(now)
 	c.Logged(windows[1].K, windows[1].Revision)
-	require.Zero(t, c.Drop(now), "the oldest is not logged")
+	require.Zero(t, c.Drop(now), "the oldest window is not logged yet")
 	c.Logged(windows[0].K, windows[0].Revision)
 	require.Equal(t, 2, c.Drop(now))
 }
@@ -264,9 +264,9 @@ func TestADroppedWindowNeverOpensAgain(t *testing.T) {
 	c.Apply(s.report(1, 1), testSource, at(1))
 	now := at(1).Add(5 * time.Second) // the first window has reached the maximum age
 	logAll(now)
-	require.Zero(t, c.Drop(now), "it may still get a revision")
+	require.Zero(t, c.Drop(now), "the first window may still get a revision")
 	require.Equal(t, AppliedLate, c.Apply(other.report(0, 1), testSource, now).Result)
-	require.Zero(t, c.Drop(now+1), "its change was not taken")
+	require.Zero(t, c.Drop(now+1), "the new revision was not taken yet")
 	logAll(now + 1)
 	require.Equal(t, 1, c.Drop(now+1))
 	require.Equal(t, AppliedUnwindowed, c.Apply(other.report(0, 1), testSource, now+1).Result)
@@ -292,7 +292,7 @@ func TestTooManyWindowsCostTheOldestItsPlaceAndNoCount(t *testing.T) {
 	shown := c.TakeClosed(now) // window 0, revision 1
 	c.Apply(other.report(0, 4), testSource, now)
 	require.Equal(t, Applied, c.Apply(other.report(20, 1), testSource, now).Result)
-	require.Equal(t, Counts{OK: 4}, c.Books().Unwindowed[Overflow], "what the client has, it keeps")
+	require.Equal(t, Counts{OK: 4}, c.Books().Unwindowed[Overflow], "only counts not yet taken overflow")
 	require.Equal(t, Applied, c.Apply(other.report(21, 1), testSource, now).Result)
 	require.Equal(t, Counts{OK: 5}, c.Books().Unwindowed[Overflow])
 	require.False(t, c.HasPending(now), "an evicted window has nothing pending")

@@ -17,7 +17,7 @@ type window struct {
 
 // part is what a group's streams counted in a window.
 type part struct {
-	streams, entries, merged uint32 // how many streams and entries it has, and the sum of Entry.Merged
+	streams, entries, merged uint32 // numbers of streams, entries, and entries merged under backpressure
 	tally                    Tally
 	taken                    Counts // the tally's counts when the window was last taken
 }
@@ -81,7 +81,7 @@ func (c *Collector) window(k int64) (*window, Unwindowed) {
 	w := &window{k: k}
 	c.held = slices.Insert(c.held, i, heldWindow{k, w})
 	if k <= c.closedThrough {
-		c.open++
+		c.open++ // c.held[c.open:] are the open windows
 	}
 	return w, 0
 }
@@ -107,7 +107,7 @@ func (c *Collector) touch(w *window) {
 	if !w.dirty {
 		w.dirty = true
 		if w.k <= c.closedThrough {
-			c.pending = append(c.pending, w)
+			c.pending = append(c.pending, w) // closed windows that must be taken again
 		}
 	}
 }
@@ -136,7 +136,8 @@ func (c *Collector) evict() {
 	w := c.held[0].w
 	for i := range w.parts {
 		p := &w.parts[i]
-		// Clients keep the revision that was already pushed, so only the counts added since then become unwindowed.
+		// Clients keep the revision that was already pushed, so only the counts added since then become unwindowed. The
+		// fields named outside hold the unwindowed counts.
 		rest, _ := p.tally.Counts.Sub(p.taken)
 		c.outside[Overflow].plus(&rest)
 		c.groups[i].outside.plus(&rest)

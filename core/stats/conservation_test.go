@@ -30,7 +30,7 @@ func (m *model) balance(t require.TestingT, rest bool) {
 	if rest {
 		m.show(t, m.owner.TakeAll(m.clock.At(m.now)))
 	}
-	accounting := m.owner.Books()
+	accounting := m.owner.Books() // Books has an account of the counts of each stream.
 	var sum Counts
 	for i, w := range m.workers {
 		a := accounting.Accounts[i]
@@ -38,15 +38,15 @@ func (m *model) balance(t require.TestingT, rest bool) {
 		_, ok := w.truth.Counts.Sub(a.Applied)
 		require.True(t, ok, "%v: applied %v of %v", w.stream, a.Applied, w.truth.Counts)
 		sum, _ = sum.Add(a.Applied)
-		if a.Closed && !a.Final && !a.Answered {
-			require.LessOrEqual(t, w.atClose, a.Applied.Planned()+a.Unknown, "the bound")
+		if a.Closed && !a.Final && !a.Answered { // Answered: the worker has reported its totals after the close.
+			require.LessOrEqual(t, w.atClose, a.Applied.Planned()+a.Unknown, "Unknown is an upper bound")
 		}
 		if rest {
 			// A closed stream's worker was notified if it had anything left to report.
 			whole, _ := a.Applied.Add(a.Refused)
 			require.Equal(t, w.truth.Counts, whole, "%v: %+v", w.stream, a)
 		}
-		require.LessOrEqual(t, a.Covered, a.Last)
+		require.LessOrEqual(t, a.Covered, a.Last) // It is counted in no more windows than it has entries.
 	}
 	require.Equal(t, accounting.Applied, sum)
 	if !rest {
@@ -68,7 +68,7 @@ func (m *model) windowsBalance(t require.TestingT, accounting *Books) {
 	for _, w := range m.client {
 		sum, _ = sum.Add(w.Counts())
 	}
-	require.Equal(t, accounting.Applied, sum, "the windows' newest revisions and unwindowed")
+	require.Equal(t, accounting.Applied, sum, "the windows and the unwindowed counts add up to the totals")
 	require.Equal(t, accounting.Late, accounting.Lateness.Count())
 	var outside Counts
 	for _, total := range m.owner.Totals() {

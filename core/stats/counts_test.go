@@ -135,9 +135,11 @@ func TestMergeAndResetCoverBothCountsAndMeasures(t *testing.T) {
 	require.EqualValues(t, 2, c.Measures.Service.Count())
 	full := Tally{Counts: Counts{OK: math.MaxUint64}}
 	require.False(t, full.Merge(&a))
-	require.Zero(t, full.Measures.Latency.Count(), "nothing of it")
+	require.Zero(t, full.Measures.Latency.Count(), "a refused merge adds no measures")
 }
 
+// The loops run one past the last value of each enumeration, whose name must differ, too. NotRun is the last Reason and
+// NotSent the last Outcome; Results and UnwindowedReasons are the numbers of values of their types.
 func TestEveryKindHasItsName(t *testing.T) {
 	seen := map[string]bool{}
 	for r := range NotRun + 2 {

@@ -29,7 +29,7 @@ type Entry struct {
 	Followed Followed
 
 	// Divided means that the worker has separated the measured requests, by which the target is judged, from other
-	// requests, such as those of the warm-up. It is false if the job keeps no totals of measured requests.
+	// requests, such as the warm-up's requests. It is false if the job keeps no totals of measured requests.
 	Divided  bool
 	At       Time   // when a Divided entry was made, by the job's clock
 	Measured *Tally // the part of this entry that counts measured requests; see Tally

@@ -56,8 +56,8 @@ func FuzzWhateverDecodesAsAnEntryIsAppliedOrRefused(f *testing.F) {
 			e.Stream = testStream(0)
 		}
 		r := c.Apply(&e, testSource, testStart)
-		require.Equal(t, r.Result >= Gap, r.Err == nil)
-		accounting := c.Books()
+		require.Equal(t, r.Result >= Gap, r.Err == nil) // The results before Gap are the refusals.
+		accounting := c.Books()                         // a snapshot of the collector's counts
 		sum := accounting.UnwindowedTotal()
 		for _, w := range c.TakeAll(testStart) {
 			sum, _ = sum.Add(w.Counts())

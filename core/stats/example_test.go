@@ -26,7 +26,9 @@ func Example() {
 		outbox.Record(now, stats.Sample{Outcome: stats.OK, Latency: time.Duration(n+1) * time.Millisecond})
 	}
 	lost := outbox.Batch(now, 10)
-	outbox.Settle(false) // sent; the worker does not know that it was lost
+	// Settle ends the batch. Its argument, false, says that the batch may have arrived: the worker does not know that
+	// it was lost.
+	outbox.Settle(false)
 	fmt.Println("lost: entry", lost[0].N)
 	outbox.Finish(now)
 
@@ -53,9 +55,9 @@ func Example() {
 	}
 	latency := collector.Totals()[0].Tally.Measures.Latency
 	fmt.Println("p50", latency.Quantile(0.5).Round(time.Millisecond), "of", latency.Count())
-	accounting := collector.Books()
+	accounting := collector.Books() // what the gate has applied, and what it knows to be missing
 	sums := stats.Reconcile(&accounting, []stats.Plan{{Datacenter: "east", Workflow: "browse", Arrivals: 50}})
-	fmt.Println("balanced:", sums.Balanced())
+	fmt.Println("balanced:", sums.Balanced()) // whether every planned arrival is accounted for
 
 	// Output:
 	// lost: entry 1

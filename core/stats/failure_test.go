@@ -66,7 +66,7 @@ func TestAJobKeepsABoundedAmountOfFailures(t *testing.T) {
 	for i := range 100 {
 		e := Entry{
 			Stream: Stream{Job: "job", Datacenter: "dc", Workflow: strconv.Itoa(i), Shard: 1, Attempt: 1}, N: 1,
-			K: c.config.Index(testStart),
+			K: c.config.Index(testStart), // the index of the entry's window
 		}
 		for j := range MaxFailures {
 			f := failureOf("", strconv.Itoa(j))
@@ -86,7 +86,7 @@ func TestAJobKeepsABoundedAmountOfFailures(t *testing.T) {
 			windows += w.Parts[i].Tally.Failures.memory()
 		}
 	}
-	require.Equal(t, kept, windows, "those who follow the job get them with its windows")
+	require.Equal(t, kept, windows, "clients must get all kept failures with the windows of the job")
 	require.Greater(t, sent, 5*MaxJobFailures)
 	require.LessOrEqual(t, kept, MaxJobFailures)
 	require.Greater(t, kept, MaxJobFailures/2)

@@ -136,6 +136,7 @@ func TestMergingEntriesOmitsNothing(t *testing.T) {
 	later.Span, later.Merged = 0, 0
 	want.Span, want.Merged = 2, 1
 	want.ClockAhead, want.Elapsed = 0, 0 // they are added when an entry is sent
+	// N is an entry's number in its stream, and K is its window. Divided says that the warm-up is counted separately.
 	require.Equal(t, want, merged(&Entry{Stream: later.Stream, N: later.N, K: later.K - 2, Divided: true}, later))
 }
 
@@ -187,6 +188,7 @@ func TestEveryPartOfAnEntryReachesTheTotalsAndItsWindow(t *testing.T) {
 	c, e := appliedInFull(t)
 	want := *e.tally()
 	require.Equal(t, want, c.Totals()[0].Tally)
+	// Books is the job's accounting, with an account for each stream.
 	require.EqualValues(t, 3, c.Books().Accounts[0].Merged)
 
 	var shared Shared
@@ -200,10 +202,10 @@ func TestEveryPartOfAnEntryReachesTheTotalsAndItsWindow(t *testing.T) {
 	w := c.TakeAll(testStart)[0]
 	require.Equal(t, []Part{{"east", "browse", 1, 1, 3, inWindow}}, w.Parts)
 	require.Equal(t, e.Requests.Counts, w.Requests())
-	c.Logged(w.K, w.Revision)
+	c.Logged(w.K, w.Revision) // the window is in the gate's log of pushes, so it may be dropped
 	c.End(testStart)
 	require.Equal(t, 1, c.Drop(testStart))
-	require.Equal(t, want, c.Totals()[0].Tally, "a dropped window leaves its sketches")
+	require.Equal(t, want, c.Totals()[0].Tally, "the totals keep the sketches of a dropped window")
 }
 
 func TestARestoredCollectorEqualsTheStoredOne(t *testing.T) {
@@ -262,7 +264,7 @@ func TestPhaseTimesAreAddedByPhaseAndMayBeNil(t *testing.T) {
 	require.Equal(t, phases(), phases().Plus(nil))
 	other := phases()
 	sum := none.Plus(other).Plus(other)
-	require.Equal(t, phases(), other, "the sum keeps nothing of its argument")
+	require.Equal(t, phases(), other, "Plus does not change its argument")
 	want := time.Duration(0)
 	for name, sketch := range sum.All() {
 		want++

@@ -6,6 +6,8 @@ const entryBase = 1 << 10
 // memory returns about how many bytes of memory the entry takes.
 func (e *Entry) memory() int { return e.tally().memory() }
 
+// memory returns about how many bytes the tally takes. Waiting has the times of the requests in flight, and Measured is
+// the part of the tally by which the target is judged.
 func (t *Tally) memory() int {
 	n := entryBase + t.Measures.memory() + t.Causes.memory() + t.Requests.memory() + t.Failures.memory() +
 		t.Steps.memory() + t.Waiting.memory()

@@ -225,6 +225,7 @@ func (m *model) applyAll(t require.TestingT, r report) {
 func (m *model) closed(t require.TestingT, w *modelWorker) {
 	w.box.Finish(m.now) // the load stops
 	w.box.Close()
+	// Answer records the worker's response to the close.
 	require.NoError(t, m.owner.Answer(w.box.Statement(), w.source))
 }
 
@@ -272,7 +273,7 @@ func (m *model) show(t require.TestingT, windows []*Window) {
 			require.EqualValues(t, 1, w.Revision)
 		}
 		m.client[w.K] = w
-		m.owner.Logged(w.K, w.Revision)
+		m.owner.Logged(w.K, w.Revision) // the push is now in the gate's log
 	}
 	require.True(t, slices.IsSortedFunc(windows, func(a, b *Window) int { return int(a.K - b.K) }))
 	require.LessOrEqual(t, len(m.owner.held), 16)

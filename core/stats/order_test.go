@@ -32,7 +32,7 @@ func TestEveryCallWithATimeClosesTheWindowsThatAreDue(t *testing.T) {
 		c := newTestCollector(t, testStart)
 		c.Apply(opened(t, c, 0).report(0, 1), testSource, testStart)
 		call(c)
-		_, open := c.Held()
+		_, open := c.Held() // the number of windows that are still open
 		require.Zero(t, open, name)
 		require.Equal(t, later, c.now, name)
 	}
@@ -123,17 +123,18 @@ func TestBinsAndAtMostAgreeWithTheDurations(t *testing.T) {
 
 func TestAnOutboxCountsWhatHappensInIt(t *testing.T) {
 	box := newTestOutbox(t, 2, 2)
-	run(box, 3)
+	run(box, 3) // makes three entries
 	box.Batch(0, 9)
-	box.Settle(true)
+	box.Settle(true) // the batch was certainly not delivered
 	box.Batch(0, 9)
-	box.Settle(false)
-	box.Want(9)
+	box.Settle(false) // it may have been delivered
+	box.Want(9)       // the gate's hint that it waits for entry 9
 	box.Reconnected(0)
 	box.Batch(0, 1)
 	box.Finish(3 * windowSize)
 	box.Record(3*windowSize, Sample{})
 	require.NoError(t, box.Skip(3*windowSize, Cancelled, 4))
+	// EntriesCut counts the entries that were made, and Returned those that were certainly not delivered.
 	require.Equal(t, OutboxCounters{
 		EntriesCut: 4, EntriesMerged: 1, EntriesResent: 1, Returned: 2, WantsIgnored: 1, AfterFinish: 5,
 	}, box.Counters())

@@ -10,7 +10,9 @@ import (
 const windowSize = 250 * time.Millisecond
 
 // newTestOutbox returns an outbox with the given bounds on its sent and its unsent entries. In the tests, Batch takes
-// the next entries to send, and Settle ends that batch: with true if it was certainly not delivered.
+// the next entries to send, and Settle ends that batch: with true if it was certainly not delivered. Durable passes on
+// the gate's acknowledgement up to a number, and Fill returns the number of buffered entries and its bound. An entry's
+// N is its sequence number, K its window, and Position the number of arrivals that were due, which Advance sets.
 func newTestOutbox(t *testing.T, sent, unsent int) *Outbox {
 	config := DefaultOutboxConfig(testStream(0), DefaultConfig())
 	config.Sent, config.Unsent = sent, unsent
@@ -49,7 +51,7 @@ func TestASampleBelongsToTheWindowInWhichItCompleted(t *testing.T) {
 	first := DefaultConfig().Index(testStart)
 	require.Equal(t, []int64{first, first + 1}, []int64{entries[0].K, entries[1].K})
 	require.Equal(t, Counts{OK: 1, Failed: 1}, entries[0].Delta)
-	require.EqualValues(t, 2, entries[0].Position, "what is counted has come due")
+	require.EqualValues(t, 2, entries[0].Position, "every counted arrival was due")
 	require.Equal(t, Counts{OK: 1, Unknown: 1}, entries[1].Delta)
 	require.Equal(t, Counts{OK: 2, Failed: 1, Unknown: 1}, entries[1].Cumulative)
 	require.EqualValues(t, 9, entries[1].Position)
@@ -97,7 +99,7 @@ func TestOutboxKeepsItsBoundsAndMergesTheTwoOldestUnsent(t *testing.T) {
 	require.EqualValues(t, 7, merged.Cumulative.OK)
 	require.EqualValues(t, 3, merged.Merged)
 	require.EqualValues(t, 3, merged.Span)
-	require.Equal(t, first[2].K+4, merged.K, "it counts in the window of the last of them")
+	require.Equal(t, first[2].K+4, merged.K, "the merged entry has the window of its last part")
 	require.EqualValues(t, 4, merged.Measures.Latency.Count())
 }
 
@@ -175,7 +177,7 @@ func TestWantIsAHintThatFreesNothing(t *testing.T) {
 	box.Reconnected(0)
 	box.Want(5) // everything was sent
 	require.Nil(t, box.Batch(0, 10))
-	require.Equal(t, []uint64{2, 3, 4}, numbers(box.Batch(2*time.Second, 10)), "but not durable")
+	require.Equal(t, []uint64{2, 3, 4}, numbers(box.Batch(2*time.Second, 10)), "they are not durable yet")
 }
 
 func TestAClosedOutboxSendsNothingAndStillCounts(t *testing.T) {
@@ -210,10 +212,10 @@ func TestAnOutboxThatEndsBeforeItsPlanHasNoFinalEntry(t *testing.T) {
 	box := newTestOutbox(t, 8, 8)
 	run(box, 1)
 	box.Record(windowSize+1, Sample{})
-	box.Leave(windowSize + 2)
+	box.Leave(windowSize + 2) // like Finish, but before the end of the plan
 	entries := box.Batch(0, 10)
 	require.Len(t, entries, 2)
-	require.EqualValues(t, 2, entries[1].Cumulative.OK, "what was counted since the last cut, too")
+	require.EqualValues(t, 2, entries[1].Cumulative.OK, "includes the sample after the last Cut")
 	require.False(t, entries[1].Final)
 	require.False(t, box.Done())
 	box.Settle(false)
@@ -221,7 +223,7 @@ func TestAnOutboxThatEndsBeforeItsPlanHasNoFinalEntry(t *testing.T) {
 	require.True(t, box.Done())
 	run(box, 1)
 	box.Finish(time.Second)
-	require.Nil(t, box.Batch(time.Hour, 10), "it has said all")
+	require.Nil(t, box.Batch(time.Hour, 10), "no entry follows the last entry")
 	require.EqualValues(t, 1, box.Counters().AfterFinish)
 }
 

@@ -91,7 +91,7 @@ type Coverage struct {
 	Merged    uint64 // entries that the worker merged: their counts are in a later window
 }
 
-// Reconcile compares the accounting with the plan. A shard that exists in only one of them counts as 0 in the
+// Reconcile compares the accounting (totals) with the plan. A shard that exists in only one of them counts as 0 in the
 // other.
 func Reconcile(totals *Books, plans []Plan) Reconciliation {
 	var rows rows

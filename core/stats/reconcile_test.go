@@ -16,14 +16,14 @@ func TestAttemptsOfAShardAreOpenedOneAfterAnother(t *testing.T) {
 	first := testStream(0)
 	second, third := first, first
 	second.Attempt, third.Attempt = 2, 3
-	require.ErrorIs(t, c.Open(second, testSource, at(0)), ErrStream, "1 comes first")
+	require.ErrorIs(t, c.Open(second, testSource, at(0)), ErrStream, "attempt 1 must be opened first")
 	require.NoError(t, c.Open(first, testSource, at(0)))
 	require.NoError(t, c.Open(first, testSource, at(0)), "the same again is no error")
 	require.ErrorIs(t, c.Open(first, Source{"w2", 1}, at(0)), ErrStream)
-	require.ErrorIs(t, c.Open(second, testSource, at(0)), ErrStream, "1 is not closed")
+	require.ErrorIs(t, c.Open(second, testSource, at(0)), ErrStream, "attempt 1 is not closed")
 	_, err := c.Close(first, Due{}, at(1))
 	require.NoError(t, err)
-	require.ErrorIs(t, c.Open(first, testSource, at(1)), ErrStream, "closed for ever")
+	require.ErrorIs(t, c.Open(first, testSource, at(1)), ErrStream, "a closed attempt cannot be reopened")
 	require.ErrorIs(t, c.Open(third, testSource, at(1)), ErrStream)
 	require.NoError(t, c.Open(second, Source{"w2", 1}, at(1)))
 	s := &reporter{stream: second}
@@ -33,7 +33,7 @@ func TestAttemptsOfAShardAreOpenedOneAfterAnother(t *testing.T) {
 	closing, err := c.Close(second, Due{}, at(1))
 	require.NoError(t, err)
 	require.True(t, closing.Final)
-	require.ErrorIs(t, c.Open(third, testSource, at(1)), ErrStream, "the shard has said all")
+	require.ErrorIs(t, c.Open(third, testSource, at(1)), ErrStream, "no attempt may follow a final entry")
 	account, ok := c.Account(second)
 	require.True(t, ok)
 	require.EqualValues(t, 1, account.Last)
@@ -48,8 +48,9 @@ func TestAttemptsOfAShardAreOpenedOneAfterAnother(t *testing.T) {
 	require.ErrorIs(t, c.Open(Stream{}, testSource, at(1)), ErrInvalid)
 }
 
-// After the gate has closed a stream, the worker responds with its total counts. What they have beyond the applied
-// entries counts as refused.
+// After the gate has closed a stream, the worker responds with its total counts, which Collector.Answer records. What
+// they have beyond the applied entries counts as refused. Books returns the collector's accounting, which is Balanced
+// if it accounts for every planned arrival.
 func TestTheResponseToACloseShowsWhatWasRefused(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	s := opened(t, c, 0)
@@ -59,14 +60,14 @@ func TestTheResponseToACloseShowsWhatWasRefused(t *testing.T) {
 	_, err := c.Close(s.stream, Due{Arrivals: 20}, at(1))
 	require.NoError(t, err)
 	require.EqualValues(t, 15, c.Books().Accounts[0].Unknown)
-	require.ErrorIs(t, c.Answer(answer, Source{"w1", 2}), ErrStream, "a restarted worker continues nothing")
+	require.ErrorIs(t, c.Answer(answer, Source{"w1", 2}), ErrStream, "a restarted worker may not respond")
 	less, over := Counts{OK: 4}, Counts{OK: math.MaxUint64, Failed: 1}
-	require.ErrorIs(t, c.Answer(Statement{s.stream, less, 4}, testSource), ErrStream, "5 were applied")
+	require.ErrorIs(t, c.Answer(Statement{s.stream, less, 4}, testSource), ErrStream, "fewer than the 5 applied")
 	require.ErrorIs(t, c.Answer(Statement{s.stream, over, 4}, testSource), ErrStream)
 	require.NoError(t, c.Answer(answer, testSource))
 	require.NoError(t, c.Answer(answer, testSource), "the same again")
 	answer.Cumulative.OK++
-	require.NoError(t, c.Answer(answer, testSource), "one more ended")
+	require.NoError(t, c.Answer(answer, testSource), "the counts may grow")
 	answer.Cumulative.OK -= 2
 	require.ErrorIs(t, c.Answer(answer, testSource), ErrStream)
 	a := c.Books().Accounts[0]
@@ -76,8 +77,8 @@ func TestTheResponseToACloseShowsWhatWasRefused(t *testing.T) {
 	r := Reconcile(&accounting, []Plan{{Datacenter: "east", Workflow: "browse", Arrivals: 20}})
 	require.True(t, r.Balanced(), "%+v", r)
 	require.EqualValues(t, 11, r.Sum.WorkerLost)
-	require.EqualValues(t, 4, r.Share.Lacking)
-	require.True(t, r.Incomplete(true))
+	require.EqualValues(t, 4, r.Share.Lacking) // samples that are missing from the quantiles
+	require.True(t, r.Incomplete(true))        // The argument says whether the job is PARTIAL.
 	require.False(t, r.Incomplete(false))
 }
 

@@ -17,7 +17,7 @@ func iteration() (t Tally) {
 		t.Step(step, answer)
 		t.Request(answer)
 	}
-	t.Active(3 * time.Millisecond)
+	t.Active(3 * time.Millisecond) // the duration of the iteration without its pause
 	t.Sent(Sample{Latency: time.Second, Service: time.Second, SendLag: time.Millisecond, Status: 200})
 	return t
 }
@@ -26,9 +26,9 @@ func TestRequestsAreCountedSeparatelyFromTheirIterations(t *testing.T) {
 	all, single := iteration(), Tally{}
 	all.NotSent(NotStarted, 3)
 	require.EqualValues(t, 1, all.Counts.OK)
-	got := all.InRequests()
+	got := all.InRequests() // the measurements per request, not per iteration
 	require.Equal(t, Counts{OK: 2, NotSent: [Reasons]uint64{NotStarted: 3}, Started: 2}, got.Counts)
-	require.Less(t, got.Measures.Latency.Max(), time.Second, "pauses are no response times")
+	require.Less(t, got.Measures.Latency.Max(), time.Second, "a response time includes no pause")
 	require.EqualValues(t, 1, got.Measures.SendLag.Count(), "only the first request has a planned time")
 	require.Equal(t, Causes{{OK, 200, "", 2, ""}}, got.Causes)
 

@@ -66,7 +66,7 @@ func TestAnInconsistentSketchIsRefused(t *testing.T) {
 			s := Sketch{}
 			s.Add(77)
 			require.ErrorIs(t, s.UnmarshalBinary(wire.Marshal(&bad)), wire.ErrMalformed)
-			require.Zero(t, s.Count(), "nothing of it stays")
+			require.Zero(t, s.Count(), "the sketch is empty after the error")
 		})
 	}
 }

@@ -130,7 +130,7 @@ func TestSketchSumDoesNotOverflow(t *testing.T) {
 	require.Equal(t, s, back)
 	c := s.Clone()
 	require.True(t, s.Merge(&c))
-	require.False(t, s.Merge(&s), "2^64 do not fit")
+	require.False(t, s.Merge(&s), "a count of 2^64 would overflow")
 }
 
 func TestSketchSurvivesItsEncoding(t *testing.T) {

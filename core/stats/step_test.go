@@ -46,11 +46,11 @@ func TestStepsAreCountedByNameAndReachTheTotals(t *testing.T) {
 	require.InEpsilon(t, 5*time.Millisecond, steps[0].Service.Quantile(0.5), 0.02)
 	require.Equal(t, Causes{{Failed, 503, "no <stock>", 3, "sold out"}}, steps[1].Causes)
 	windows := collector.TakeAll(At(time.Unix(1003, 0)))
-	require.Len(t, windows, 4, "the last one has the end of the stream")
+	require.Len(t, windows, 4, "the fourth window has only the end of the stream")
 	for _, w := range windows[:3] {
 		pay := w.Parts[0].Tally.Steps[1]
 		require.EqualValues(t, 1, pay.Counts.Failed)
-		require.Empty(t, pay.Causes, "a window is sent to every client, often")
+		require.Empty(t, pay.Causes, "windows leave out the causes of steps, to keep pushes small")
 	}
 }
 

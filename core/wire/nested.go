@@ -14,7 +14,7 @@ type pointer[T any] interface {
 
 // Nested encodes or decodes m as field n of the enclosing message. The field is omitted if all fields of m are zero.
 func Nested(c *Coder, n int, m Message) {
-	c.visit(n)
+	c.visit(n) // records the field's number, which must ascend
 	if !c.decoding {
 		before := len(c.buf)
 		start := c.begin(n)

@@ -35,6 +35,7 @@ type plainState struct {
 	Pending map[int]*plainEntry
 }
 
+// wire.Plain makes a message of an ordinary Go value by reflection, so that its type needs no Fields method.
 func TestPlainValuesRoundTrip(t *testing.T) {
 	sent := plainState{
 		Leads: true, Small: -128, Lease: time.Second, Share: 0.5, Bytes: []byte{0}, Last: plainEntry{1, "a"},

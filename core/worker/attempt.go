@@ -74,6 +74,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 		return fmt.Errorf("no engine %q", run.Engine)
 	}
 	now := w.env.Now()
+	// Ahead is how many arrivals earlier attempts may have sent beyond the plan, before they learned of a lower rate.
 	assignment := load.Assignment{
 		Stream: run.Stream, Plan: run.Plan, Target: run.Target, Start: now, From: run.Elapsed,
 		MaxInFlight: w.config.MaxInFlight, Drain: w.config.Drain, Ahead: run.Ahead,
@@ -86,6 +87,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 		w.env.Log().Warn("this machine's clock is "+jobclock.Describe(ahead), "job", run.Stream.Job)
 	}
 	config := stats.DefaultOutboxConfig(run.Stream, run.Windows)
+	// With a Measure rule, the entries count the requests of the warm-up separately (Divided).
 	config.Divided = run.Measure != nil
 	config.Memory = maxBuffered
 	config.Sent, config.Unsent, config.ResendAfter = w.config.Buffer, w.config.Buffer, w.config.Resend
@@ -99,7 +101,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 		window: run.Windows.Index(clock.At(time.Duration(now))), began: now, lease: lease, cancel: cancel,
 	}
 	a.planClock.Env = w.env
-	a.tally.Expect(run.Target)
+	a.tally.Expect(run.Target) // registers the steps that are counted separately
 	if config.Divided {
 		a.tally.Now, a.tally.WarmUpEnd = a.planClock.Now, now.Add(run.Measure.WarmUp-run.Elapsed)
 		a.inFlight.at, a.inFlight.warmedUp = now, now >= a.tally.WarmUpEnd
@@ -116,7 +118,7 @@ func (w *Worker) start(run protocol.Run, lease *lease) error {
 	w.rules.started(a)
 	w.env.Note(fact.LoadAccepted{
 		Stream: run.Stream, Worker: w.config.Name, Planned: run.Plan.Rest(run.Elapsed), Cores: run.Cores,
-		Of: w.config.Cores,
+		Of: w.config.Cores, // the worker's total number of cores
 	})
 	w.env.Go("attempt/"+run.Stream.String(), func() {
 		err := engine.Run(ctx, &a.planClock, assignment, run.Target.WithoutSecrets(&a.tally))
@@ -178,6 +180,8 @@ func (a *attempt) finish(err error) {
 	}
 	plan, planned := a.followedPlan()
 	left := planned - min(planned, a.counted.Cumulative.Planned())
+	// isRepaced means that the rate of an open-model plan has changed. An Uncounted plan has no fixed number of
+	// arrivals. For both, the remaining time decides whether anything is left.
 	hasRest, isRepaced := left > 0, plan.Changed() && !plan.Closed
 	if plan.Uncounted() || isRepaced {
 		hasRest = plan.HasRest(a.run.Elapsed + core.Instant(now).Sub(a.began))
@@ -189,6 +193,7 @@ func (a *attempt) finish(err error) {
 	} else {
 		why := stats.Cancelled
 		if isRepaced && isCutOff { // The plan's time is over, and the unsent arrivals were not cancelled.
+			// displaced counts the arrivals that were missed because the engine learned of a change late.
 			why, left = stats.CutOff, left+a.changes.displaced(plan)
 		}
 		_ = a.outbox.Skip(now, why, left) // cannot fail: left is part of the plan
@@ -232,9 +237,9 @@ func outcomeOf(err error) (state protocol.EndState, rest bool) {
 // absorb moves what the engine has recorded since the last call into the outbox. The first call in a new window
 // attributes these counts to the previous window. now is an instant of planClock.
 func (a *attempt) absorb(now core.Instant) {
-	defer a.recorded.Reset() // Reset keeps its memory
-	a.outbox.Follow(a.followed(now))
-	position, _ := a.tally.Drain(&a.recorded)
+	defer a.recorded.Reset()                  // Reset keeps its memory
+	a.outbox.Follow(a.followed(now))          // the next entries report this progress
+	position, _ := a.tally.Drain(&a.recorded) // position is the number of arrivals that are due so far
 	a.hasSteps = a.hasSteps || a.recorded.HasIterations()
 	// Skip workloads that are Go functions: they record a request only when the next starts, so a pause would look like
 	// a hang.

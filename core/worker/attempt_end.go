@@ -55,6 +55,7 @@ func (w *Worker) reportRemainders() {
 // reportCounts sends the attempt's total counts after its stream was closed. The counts exclude the unsent remainder of
 // the plan, which no longer belongs to this attempt, even if a final entry that the gate never accepted included it.
 func (a *attempt) reportCounts() {
+	// The message Refused has the counts of a stream whose further entries the gate refuses.
 	refused := protocol.Refused{
 		Stream: a.run.Stream, Worker: a.worker.config.Name, Incarnation: a.worker.incarnation,
 		Cumulative: a.counted.Cumulative, Position: a.counted.Position,

@@ -26,6 +26,7 @@ func streamOf(job string, shard uint32) stats.Stream {
 // A tombstone keeps how an attempt ended until the tombstone expires.
 func TestWhatEndedIsRememberedForItsTimeAndHow(t *testing.T) {
 	stones := newTombstones(10 * time.Second)
+	// Rest says that a successor may run the rest of the plan.
 	how := protocol.Running{Ended: true, State: protocol.EndCutOff, Rest: true}
 	stones.add(streamOf("a", 0), how, 0)
 	stones.addJob("b", 5*second)
@@ -36,8 +37,8 @@ func TestWhatEndedIsRememberedForItsTimeAndHow(t *testing.T) {
 	require.True(t, ended(streamOf("a", 0)))
 	got, _ := stones.find(streamOf("a", 0))
 	require.Equal(t, how, got)
-	require.False(t, ended(streamOf("a", 1)), "another shard may still come")
-	require.True(t, stones.jobHasEnded("b"), "all of a job that was stopped")
+	require.False(t, ended(streamOf("a", 1)), "the tombstone does not cover other shards of the job")
+	require.True(t, stones.jobHasEnded("b"), "a stopped job has one tombstone for all its attempts")
 	require.False(t, stones.jobHasEnded("a"))
 	stones.expire(10 * second)
 	require.True(t, ended(streamOf("a", 0)))
@@ -58,7 +59,7 @@ func TestARepeatedStopMakesOneTombstone(t *testing.T) {
 		stones.addJob("job "+strconv.Itoa(i), second)
 	}
 	require.Len(t, stones.list, maxTombstones)
-	require.False(t, stones.jobHasEnded("a"), "the oldest went")
+	require.False(t, stones.jobHasEnded("a"), "the oldest tombstone is evicted")
 }
 
 func TestAnEnginesErrorDecidesHowItsAttemptEnded(t *testing.T) {
@@ -69,7 +70,7 @@ func TestAnEnginesErrorDecidesHowItsAttemptEnded(t *testing.T) {
 	}{
 		{nil, protocol.EndCompleted, false},
 		{fmt.Errorf("engine: %w", errCutOff), protocol.EndCutOff, true},
-		{errLeft, protocol.EndLeft, true},
+		{errLeft, protocol.EndLeft, true}, // The worker has shut down.
 		{errDeadline, protocol.EndStopped, false},
 		{context.Canceled, protocol.EndStopped, false},
 		{errors.New("no such host"), protocol.EndFailed, false},
@@ -129,7 +130,7 @@ func absorbing(t *testing.T, at ...core.Instant) []*stats.Entry {
 		a.tally.Released(1)
 		a.tally.Done(load.Sample{Planned: now, Sent: now, End: now, Outcome: stats.OK})
 		a.absorb(now)
-		outbox.Cut(time.Duration(now))
+		outbox.Cut(time.Duration(now)) // turns the counts of the windows that have ended into entries
 	}
 	outbox.Finish(time.Duration(at[len(at)-1]))
 	return outbox.Batch(time.Duration(at[len(at)-1]), 100)

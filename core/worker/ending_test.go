@@ -28,8 +28,8 @@ func slowToStop(arrivals int) func(*Config) {
 	})
 }
 
-// In these tests, the script plays the worker's manager. With s.times.NoGate, the manager tells the worker that it has
-// no gate, so that the worker stops its load (is cut off).
+// In these tests, the script plays the worker's manager, and s.at is the Worker under test. With s.times.NoGate, the
+// manager tells the worker that it has no gate, so that the worker stops its load (is cut off).
 func TestTheFirstReasonToStopDecidesHowAnAttemptEnds(t *testing.T) {
 	playExact(t, slowToStop(1), func(r *check.Run, s *stage) {
 		s.start(time.Minute)
@@ -103,13 +103,13 @@ func TestAnOutboxIsBoundedInBytes(t *testing.T) {
 		s.start(time.Minute)
 		s.sleep(5 * time.Second)
 		entries, _ := s.at.attempts[0].outbox.Fill()
-		require.Less(r, entries, 15, "of 20, each with about 500 kB")
+		require.Less(r, entries, 15, "the outbox must not keep all 20 entries of about 500 kB each")
 	})
 }
 
 func TestAWorkerThatIsReplacedDuringShutdownKeepsItsShutdownDeadline(t *testing.T) {
 	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.times.Assigned = true
+		s.times.Assigned = true // the worker has allocated cores, so it must not exit yet
 		s.worker.Stop()
 		s.sleep(2 * time.Second)
 		requested := s.at.leftAt

@@ -47,11 +47,12 @@ func (w *Worker) heartbeatLoop() {
 			return
 		case err != nil:
 			w.managerFailed(&c, err)
-		case reply.Unknown && c.registered:
+		case reply.Unknown && c.registered: // the manager does not know this worker
 			c.registered = false
 			continue
 		default:
 			w.answered(&c, sent, &reply)
+			// If the manager has allocated none of its cores, a worker that shuts down is dismissed: it may exit.
 			if leaving && !reply.Assigned {
 				w.commands.Do(func() { w.dismissed = true }) // if the queue is full, the next reply repeats this
 			}
@@ -81,7 +82,7 @@ func (w *Worker) managerFailed(c *connection, err error) {
 	// A busy manager has lost nothing: sending everything again would keep it busy.
 	c.broken = c.broken || !errors.Is(err, rpc.Busy)
 	if len(w.managers.all) == 1 {
-		w.contact.Failed(w.env, err)
+		w.contact.Failed(w.env, err) // logs that the manager is unreachable
 		return
 	}
 	if w.leases.silent(w.env.Now()) > w.config.Dead {
@@ -98,17 +99,18 @@ func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.Mana
 	c.failed, c.gateBoot, c.term = 0, reply.GateBoot, reply.Term
 	w.contact.Answered(w.env)
 	w.env.Note(fact.Heartbeat{Answered: true, At: sent}) // in the step that renews the leases: MustDo may wait
+	// The pulse is a reading of the manager's monotonic clock.
 	lost := c.watch.Take(reply.Pulse, sent, w.env.Now())
 	// The machine was suspended for the duration lost. That time counts against the leases, as it does at the manager.
 	w.leases.answered.Add(-int64(lost))
 	w.renewLeases(sent)
-	w.stops.Store(reply.Stops)
+	w.stops.Store(reply.Stops) // the cancellations of jobs that the manager keeps
 	if orders := reply.Stops; orders != nil {
 		w.commands.MustDo(func() { w.obeyStops(orders) })
 	}
 	if lost > 0 {
 		w.env.Log().Warn(jobclock.DescribeLoss(lost))
-		w.commands.MustDo(func() { w.catchUp(lost, sent) })
+		w.commands.MustDo(func() { w.catchUp(lost, sent) }) // moves the attempts' clocks forward
 	}
 	if times, source, received := reply.Times.All(), reply.Pulse.Source, w.env.Now(); len(times) > 0 {
 		w.commands.Do(func() { w.compareClocks(times, source, received) }) // the next reply has the times again
@@ -191,6 +193,7 @@ func (w *Worker) callManager(c *connection, sent core.Instant) (protocol.Manager
 		if err != nil {
 			return protocol.ManagerReply{}, err
 		}
+		// Several tells the manager that this worker knows other managers, too.
 		hello := protocol.WorkerHello{
 			Worker: w.config.Name, Incarnation: w.incarnation, Cores: w.config.Cores,
 			Wall: w.env.Wall().UnixNano(), Leaving: w.draining.Load(), Streams: streams, Stamp: uint64(sent),

@@ -38,6 +38,7 @@ func (s *soFar) add(recorded *stats.Tally) {
 // attempt needs no interim totals.
 func (a *attempt) interimAt(now core.Instant) (at core.Instant, ok bool) {
 	s := &a.soFar
+	// Fill returns the number of entries that wait in the outbox.
 	if entries, _ := a.outbox.Fill(); entries == 0 || a.run.Measure == nil {
 		s.waitsAt = 0
 		return 0, false
@@ -66,5 +67,5 @@ func (w *Worker) gatherInterim(now core.Instant) (due []measured.Interim) {
 	if len(due) > 0 {
 		w.nextInterim = now.Add(interimEvery)
 	}
-	return measured.Fit(due)
+	return measured.Fit(due) // as many as fit into one message
 }

@@ -19,16 +19,16 @@ func TestALeaseExpiresAfterItsTimeoutWithoutAnAcknowledgedHeartbeat(t *testing.T
 	require.True(t, l.holds(short, 3*second-1))
 	require.False(t, l.holds(short, 3*second))
 	require.True(t, l.holds(long, 3*second))
-	require.False(t, l.renew(3*second-1, 2*second), "in time for both")
-	require.True(t, l.holds(short, 5*second-1), "counted from the sending")
-	require.True(t, l.renew(5*second, 4*second), "too late for one")
-	require.False(t, l.holds(short, 5*second), "and it stays ended")
+	require.False(t, l.renew(3*second-1, 2*second), "the reply is in time for both leases")
+	require.True(t, l.holds(short, 5*second-1), "a lease counts from when the heartbeat was sent")
+	require.True(t, l.renew(5*second, 4*second), "the reply is too late for the short lease")
+	require.False(t, l.holds(short, 5*second), "an expired lease stays expired")
 	require.True(t, l.holds(long, 5*second))
 	l.release(short)
-	require.False(t, l.renew(6*second, 6*second), "in time for the one that is left")
+	require.False(t, l.renew(6*second, 6*second), "the reply is in time for the long lease")
 	require.True(t, l.holds(long, 16*second-1))
 	require.False(t, l.holds(long, 16*second))
-	require.Nil(t, l.grant(9*second, 3*time.Second), "nobody has answered for that long")
+	require.Nil(t, l.grant(9*second, 3*time.Second), "no heartbeat was acknowledged within the limit")
 	require.NotNil(t, l.grant(9*second-1, 3*time.Second))
 	l.revoke()
 	require.False(t, l.holds(long, 6*second))
@@ -50,14 +50,14 @@ func TestHeartbeatsAreOftenEnoughForEveryLease(t *testing.T) {
 func TestTheManagerSetsHowLongLoadRunsWithoutAResponse(t *testing.T) {
 	for _, silence := range []time.Duration{3 * time.Second, 25 * time.Second} {
 		playAll(t, func(r *check.Run, s *stage) {
-			request := s.request(time.Minute)
+			request := s.request(time.Minute) // The stage is a worker with a scripted manager.
 			request.Silence = silence
 			s.callRun(request)
 			s.sleep(2 * time.Second)
 			s.deaf = true // the manager stops responding to heartbeats
 			s.sleep(40 * time.Second)
-			require.Less(r, s.released.Sub(s.lastReport), silence, "not one request later")
-			require.Greater(r, s.released.Sub(s.lastReport), silence-time.Second, "and until then it ran")
+			require.Less(r, s.released.Sub(s.lastReport), silence, "no request is sent after the lease has expired")
+			require.Greater(r, s.released.Sub(s.lastReport), silence-time.Second, "the load runs until then")
 		})
 	}
 }
@@ -84,11 +84,12 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 		require.Equal(r, sent, s.sent)
 		require.Len(r, s.ends, 1)
 		require.Equal(r, protocol.EndCutOff, s.ends[0].State)
+		// s.ends has the facts that load has ended, and s.ended the worker's reports of that to its manager.
 		require.Empty(r, s.ended, "what was measured is kept until a gate has it")
 		s.times.NoGate, s.marking = false, true
 		s.sleep(5 * time.Second)
 		require.Len(r, s.ended, 1)
-		require.True(r, s.ended[0].Rest)
+		require.True(r, s.ended[0].Rest) // A successor may run the rest of the plan.
 		require.Equal(r, "no gate responded", s.ended[0].Error)
 		require.Equal(r, uint64(sent), s.ended[0].Counted.Planned())
 		require.Zero(r, s.dropped)
@@ -101,7 +102,7 @@ func TestWhatBeganAfterAHeartbeatIsNotStoppedByItsAnswer(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		s.sleep(time.Second)
-		began := s.at.attempts[0].began
+		began := s.at.attempts[0].began // s.at is the Worker under test.
 		s.at.commands.Do(func() { s.at.stopWithoutGate(began) })
 		s.sleep(3 * time.Second)
 		require.Empty(r, s.ends)

@@ -30,7 +30,7 @@ func (w *Worker) leave(now core.Instant) {
 	if !w.leaving.Begun() {
 		return
 	}
-	if w.leaving.HalfOver(now) {
+	if w.leaving.HalfOver(now) { // Running work gets the first half of the time to finish.
 		for _, a := range w.attempts {
 			a.stop("the worker leaves", errLeft)
 		}
@@ -61,7 +61,7 @@ func (w *Worker) untilManagerGivenUp(now core.Instant) time.Duration {
 	switch {
 	case !w.leaving.Begun() || len(w.attempts) > 0:
 		return core.Forever
-	case w.dismissed || w.replaced:
+	case w.dismissed || w.replaced: // dismissed: the manager needs nothing more of this worker.
 		return 0
 	}
 	answered := max(w.leftAt, core.Instant(w.leases.answered.Load()))
@@ -72,6 +72,7 @@ func (w *Worker) untilManagerGivenUp(now core.Instant) time.Duration {
 // may run its whole plan.
 func (w *Worker) decline(stream stats.Stream) protocol.Running {
 	w.counters.runsDeclined.Add(1)
+	// Rest says that a successor may run the rest of the plan.
 	how := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
 	w.tombstones.add(stream, how, w.env.Now()) // the same request may arrive again
 	return how

@@ -14,7 +14,8 @@ import (
 // job would wait for a process that has ended.
 func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
 	playAll(t, func(r *check.Run, s *stage) {
-		// s.times is the manager's response to each heartbeat, and s.beat is the worker's latest heartbeat.
+		// s.times is the manager's response to each heartbeat, and s.beat is the worker's latest heartbeat. Assigned
+		// means that cores of the worker are allocated.
 		s.times.Assigned = check.Draw(r, "a job was just allocated", true, false)
 		s.worker.Stop()
 		s.sleep(300 * time.Millisecond)
@@ -25,6 +26,7 @@ func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
 		}
 		s.sleep(5 * time.Second)
 		require.NotEmpty(r, s.worker.Tasks())
+		// The worker declines because it is leaving. Rest lets a successor run the rest of the plan.
 		declined := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
 		require.Equal(r, declined, s.callRun(s.request(time.Minute)))
 		s.times.Assigned = false

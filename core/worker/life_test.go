@@ -14,8 +14,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// The tests of this file run a real worker against a scripted manager. The fields of stage control the manager's
-// responses and record what the worker does. Here s.deaf leaves heartbeats without a response.
+// The tests of this file run a real worker, s.at, against a scripted manager. The fields of stage control the manager's
+// responses and record what the worker does. s.ends has the facts that the worker records when a load ends, and s.ended
+// its reports of these ends to the manager. Rest in a report says that a successor may run the rest of the plan.
+// s.released is when the last request of the load was sent.
 func TestAWorkerThatNobodyAnswersStopsByItself(t *testing.T) {
 	simtest.CheckWith(t, few, func(r *check.Run) {
 		play(r, func(s *stage) {
@@ -27,10 +29,11 @@ func TestAWorkerThatNobodyAnswersStopsByItself(t *testing.T) {
 			s.sleep(25 * time.Second)
 			require.Len(r, s.ends, 1)
 			require.Equal(r, protocol.EndCutOff, s.ends[0].State)
+			// The load runs until 15 s after the last acknowledged heartbeat (s.lastReport), and no longer.
 			require.Less(r, s.released.Sub(s.lastReport), 15*time.Second, "not one request later")
 			require.Greater(r, s.released.Sub(s.lastReport), 14*time.Second, "and until then it ran")
 			require.Equal(r, uint64(s.sent), s.ends[0].Cumulative.Sent())
-			require.Equal(r, uint64(s.sent), s.ends[0].Cumulative.Planned(), "the rest is another's")
+			require.Equal(r, uint64(s.sent), s.ends[0].Cumulative.Planned(), "the rest is left to a successor")
 			require.Len(r, s.ended, 1)
 			require.True(r, s.ended[0].Rest)
 		})
@@ -42,7 +45,7 @@ func TestACompletedAttemptReportsAllItsRequests(t *testing.T) {
 		play(r, func(s *stage) {
 			s.start(3 * time.Second)
 			require.NoError(r, s.call(protocol.MethodRun, s.request(3*time.Second)),
-				"asked again it answers as before")
+				"a repeated run request gets the same response")
 			s.sleep(6 * time.Second)
 			require.Equal(r, 1, s.accepted)
 			last := s.entries[len(s.entries)-1]
@@ -52,7 +55,7 @@ func TestACompletedAttemptReportsAllItsRequests(t *testing.T) {
 			require.Equal(r, protocol.EndCompleted, s.ends[0].State)
 			how := s.callRun(s.request(time.Second))
 			want := protocol.Running{Ended: true, State: protocol.EndCompleted}
-			require.Equal(r, want, how, "it has ended here")
+			require.Equal(r, want, how, "the worker remembers that the attempt has ended")
 			require.Zero(r, s.dropped)
 		})
 	})
@@ -105,7 +108,7 @@ func TestStaleRequestsAreRefused(t *testing.T) {
 			stop := &protocol.Stop{Job: "j", Token: 4, Reason: protocol.EndStopped}
 			require.ErrorIs(r, s.call(protocol.MethodStop, stop), rpc.NotOwner)
 			s.sleep(2 * time.Second)
-			require.Empty(r, s.ends, "it runs on")
+			require.Empty(r, s.ends, "a stale stop request does not stop the load")
 			stop.Token = 5
 			require.NoError(r, s.call(protocol.MethodStop, stop))
 			s.sleep(3 * time.Second)
@@ -127,7 +130,7 @@ func TestAClosedAttemptStopsAndSaysWhatItCounted(t *testing.T) {
 			s.mark(protocol.Mark{Durable: 1, Closed: true})
 			s.sleep(5 * time.Second)
 			require.Len(r, s.refused, 1)
-			require.Equal(r, uint64(s.sent), s.refused[0].Cumulative.Planned(), "the rest is not its own")
+			require.Equal(r, uint64(s.sent), s.refused[0].Cumulative.Planned(), "only sent requests count")
 			require.Less(r, s.sent, 60)
 		})
 	})
@@ -163,7 +166,7 @@ func TestAWorkerThatIsAskedToStopHandsOverWhatItHasNotFinished(t *testing.T) {
 		declined := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
 		require.Equal(r, declined, s.callRun(other))
 		s.sleep(10 * time.Second)
-		require.Empty(r, s.ends, "it may finish")
+		require.Empty(r, s.ends, "the load continues while the worker drains")
 		s.sleep(10 * time.Second)
 		require.Len(r, s.ends, 1)
 		require.Len(r, s.ended, 1)
@@ -172,7 +175,7 @@ func TestAWorkerThatIsAskedToStopHandsOverWhatItHasNotFinished(t *testing.T) {
 		last := s.entries[len(s.entries)-1]
 		require.False(r, last.Final)
 		require.Equal(r, uint64(s.sent), last.Cumulative.Planned())
-		require.Equal(r, last.Cumulative, s.ended[0].Counted, "so that nothing is unknown")
+		require.Equal(r, last.Cumulative, s.ended[0].Counted, "the report has all counts")
 		require.Empty(r, s.worker.Tasks())
 	})
 }
@@ -186,7 +189,7 @@ func TestUnfinishedLoadIsHandedOverOnlyOnceAllEntriesAreDurable(t *testing.T) {
 		s.sleep(20 * time.Second)
 		require.Len(r, s.ends, 1)
 		require.Empty(r, s.ended)
-		require.False(r, s.callRun(s.request(time.Minute)).Ended, "as if it ran")
+		require.False(r, s.callRun(s.request(time.Minute)).Ended, "the attempt still counts as running")
 		s.marking = true
 		s.sleep(5 * time.Second)
 		require.Len(r, s.ended, 1)
@@ -211,7 +214,7 @@ func TestLoadNeverResumesAfterAWorkerWasCutOff(t *testing.T) {
 		require.Len(r, s.ended, 1)
 		require.Equal(r, protocol.EndCutOff, s.ended[0].State)
 		require.True(r, s.ended[0].Rest)
-		require.Equal(r, s.ended[0].Rest, s.callRun(slow).Rest, "and that is remembered")
+		require.Equal(r, s.ended[0].Rest, s.callRun(slow).Rest, "a repeated request gets the same response")
 	})
 }
 
@@ -222,7 +225,7 @@ func TestNothingIsSentOnceALeaseHasEnded(t *testing.T) {
 		s.at.leases.held[0].ended.Store(true)
 		sent := s.sent
 		s.sleep(3 * time.Second)
-		require.Equal(r, sent, s.sent, "in that very step")
+		require.Equal(r, sent, s.sent, "no request is sent after the lease has ended")
 		require.Equal(r, protocol.EndCutOff, s.ended[0].State)
 	})
 }
@@ -255,7 +258,7 @@ func TestAnAttemptRunsUntilItsExtendedDeadline(t *testing.T) {
 		extend.Token = 5
 		require.NoError(r, s.call(protocol.MethodAttemptExtend, extend))
 		extend.Left = time.Second
-		require.NoError(r, s.call(protocol.MethodAttemptExtend, extend), "it never comes nearer")
+		require.NoError(r, s.call(protocol.MethodAttemptExtend, extend), "an earlier deadline is ignored")
 		s.sleep(8 * time.Second)
 		require.Equal(r, protocol.EndCompleted, s.ends[0].State)
 	})
@@ -282,7 +285,7 @@ func TestAWorkerThatRegistersAgainSaysWhatItRuns(t *testing.T) {
 		s.unknown = true
 		s.sleep(3 * time.Second)
 		require.Equal(r, []stats.Stream{testStream}, s.hello.Streams)
-		require.Empty(r, s.ends, "and goes on")
+		require.Empty(r, s.ends, "the load continues")
 	})
 }
 

@@ -50,6 +50,7 @@ func withEngine(f engineFunc) func(*Config) {
 
 type counts = map[string]int
 
+// counts returns the counters of s.at, the worker under test, that are not 0.
 func (s *stage) counts() counts { return roletest.Counts(s.at.Counters()) }
 
 const testStreamText = "stream=j/dc/wf/0#1"

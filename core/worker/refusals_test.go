@@ -30,7 +30,8 @@ func (w *Worker) taken() string {
 
 // A refused request has no effect. Both its sender and the manager that replaced the sender rely on that.
 func TestARefusedRequestChangesNothing(t *testing.T) {
-	// another returns a valid request to run a shard that is not running yet, after change has modified it.
+	// another returns a valid request to run a shard that is not running yet, after change has modified it. A stage is
+	// a simulated worker (s.at), and a peer on which the test acts as the worker's manager.
 	another := func(s *stage, change func(run *protocol.Run)) *protocol.Run {
 		run := s.request(time.Minute)
 		run.Stream.Shard = 7
@@ -59,6 +60,7 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 			return another(s, func(run *protocol.Run) { run.Incarnation++ })
 		}},
 		{"too long on its way", protocol.MethodRun, rpc.Busy, func(s *stage) wire.Message {
+			// The newest heartbeat that the manager has seen (Stamp) is more than the limit Silence ago.
 			return another(s, func(run *protocol.Run) { run.Stamp, run.Silence = 1, time.Second })
 		}},
 		{"run, stale", protocol.MethodRun, rpc.NotOwner, func(s *stage) wire.Message {

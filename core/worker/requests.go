@@ -103,7 +103,7 @@ func (w *Worker) handleStop(_ core.Address, in *protocol.Stop, r rpc.Responder) 
 		for _, a := range attempts {
 			a.stop("job "+in.Reason.String(), nil)
 		}
-		r.Reply(&protocol.Taken{})
+		r.Reply(&protocol.Taken{}) // an empty acknowledgement
 	})
 }
 
@@ -177,7 +177,7 @@ func (w *Worker) applyMark(m *protocol.Mark) {
 		w.env.Log().Warn("mark ignored", "stream", m.Stream.String(), "error", err)
 		return
 	}
-	if m.Want > 0 {
+	if m.Want > 0 { // The gate wants the entries from this number on again.
 		a.outbox.Want(m.Want)
 	}
 	switch {
@@ -194,7 +194,7 @@ func (w *Worker) applyMark(m *protocol.Mark) {
 
 // close ends an attempt whose entries are no longer taken, and reports its counts.
 func (a *attempt) close(why string) {
-	a.worker.rules.closed(a)
+	a.worker.rules.closed(a) // rules checks invariants in simulated runs.
 	a.stream = streamClosed
 	a.outbox.Close()
 	a.stop(why, nil)

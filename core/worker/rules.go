@@ -45,7 +45,8 @@ func newRules(w *Worker) *rules {
 }
 
 // beliefs lists what the worker's state assumes about its manager and the gate. The run fails if the messages that were
-// really sent and received do not support an assumption: see duty.Evidence.
+// really sent and received do not support an assumption: see duty.Evidence. e.Leader has the claims about the manager,
+// and duty.Dismissed claims that the manager needs nothing more of a worker that shuts down.
 func (r *rules) beliefs() {
 	w, e := r.w, &r.calls.Evidence
 	e.BelievesUpTo(&e.Leader, duty.Acknowledged, w.leases.answered.Load())
@@ -53,6 +54,7 @@ func (r *rules) beliefs() {
 	for _, a := range r.attempts {
 		job := e.Job(a.run.Stream.Job)
 		e.BelievesUpTo(job, duty.Deadline, a.deadline.Load())
+		// offered has all plan changes that the worker has received.
 		e.BelievesUpTo(a.claims, duty.Changes, int64(len(*a.changes.offered.Load())))
 		e.BelievesUpTo(a.claims, duty.HasEntry, int64(a.outbox.LastDurable()))
 		e.Believes(a.claims, duty.HasAllEntries, a.stream == streamComplete)
@@ -75,6 +77,7 @@ func (r *rules) beliefs() {
 // check asserts the invariants of the attempts and leases. It runs whenever the worker is about to sleep.
 func (r *rules) check() {
 	w, engines := r.w, 0
+	// withoutGate is the send time of the latest call for which the manager had no gate.
 	withoutGate := core.Instant(r.calls.Leader.Value(duty.WithoutGate))
 	for _, a := range w.attempts {
 		if !a.hasEnded() {
@@ -122,6 +125,8 @@ func (r *rules) started(a *attempt) {
 		r.Fail("an attempt starts once", "%s starts; an earlier attempt has its name: %v, or has left a tombstone: %v",
 			name, first != a, wasForgotten)
 	}
+	// Stamp is the send time of the newest heartbeat that the manager had received. lease.silence is how long load may
+	// run without an acknowledged heartbeat.
 	if age := a.began.Sub(core.Instant(a.run.Stamp)); age >= a.lease.silence {
 		r.Fail("a worker starts nothing that its manager may have given up",
 			"the request for %v is %v old, expected less than %v", a, age, a.lease.silence)
@@ -165,6 +170,9 @@ func (r *rules) isOld(a *attempt) bool {
 }
 
 // finished is called when the engine of an attempt has ended.
+//
+// A duty.Owed is a call that the worker must make. Is recognizes the call, Needless says that nobody needs its response
+// any more, Awaited that the response is not handled yet, and Early that the call must wait for another obligation.
 func (r *rules) finished(a *attempt) {
 	if r == nil {
 		return

@@ -33,7 +33,7 @@ func TestNoEntryIsLargerThanReportsAllowFor(t *testing.T) {
 		})
 	}
 	size := len(wire.Marshal(&entry))
-	require.Greater(t, size, maxEntry/2, "it is a large one")
+	require.Greater(t, size, maxEntry/2, "the test's entry must come close to the limit")
 	require.Less(t, size, maxEntry)
 
 	step := stats.Step{Service: sketch, Causes: entry.Causes[:stats.MaxStepCauses+1]}
@@ -55,6 +55,6 @@ func TestNoEntryIsLargerThanReportsAllowFor(t *testing.T) {
 			Exchange: stats.Exchange{URL: strings.Repeat("u", 1<<20), Request: long, Answer: long},
 		}})
 	}
-	require.Greater(t, len(wire.Marshal(&entry))-size, maxFailures/2, "it has large ones")
+	require.Greater(t, len(wire.Marshal(&entry))-size, maxFailures/2, "the failures must come close to the limit")
 	require.Less(t, len(wire.Marshal(&entry))-size, maxFailures)
 }

@@ -120,7 +120,7 @@ func TestLastEntriesAreSentAtAnyLevelAndWithPriority(t *testing.T) {
 		s.sleep(600 * time.Millisecond)
 		out, _ := s.at.gather(s.at.env.Now(), true)
 		require.Equal(r, core.Low, out.class)
-		s.at.attempts[0].outbox.Settle(true)
+		s.at.attempts[0].outbox.Settle(true) // The batch was certainly not delivered, so its entries wait again.
 		s.sleep(time.Second)
 		require.True(r, s.entries[len(s.entries)-1].Final)
 		s.at.reconnected()
@@ -206,7 +206,7 @@ func (quietEnv) Rare(string) bool { return false }
 
 func TestAStoppingWorkerExitsAsSoonAsItsLoadHasEnded(t *testing.T) {
 	playExact(t, rareHeartbeats, func(r *check.Run, s *stage) {
-		s.times.Assigned = true
+		s.times.Assigned = true // The manager says that it may still send load, so the worker must stay.
 		s.start(2 * time.Second)
 		s.worker.Stop()
 		s.sleep(time.Second)
@@ -237,7 +237,7 @@ func TestADisplacedWorkerReportsTheCountsOfAnEndedAttempt(t *testing.T) {
 		s.sleep(2 * time.Second)
 		require.Len(r, s.refused, 1)
 		require.EqualValues(r, 10, s.refused[0].Cumulative.OK)
-		require.Empty(r, s.worker.Tasks(), "it does not wait for the response to the end")
+		require.Empty(r, s.worker.Tasks(), "the worker exits although its report of the end gets no response")
 		require.Nil(r, s.at.leases.grant(second, time.Hour))
 	})
 }
@@ -277,7 +277,7 @@ func TestEntriesShowRequestsInFlightAndAppliedPlanChanges(t *testing.T) {
 		s.callRun(request)
 		s.callRun(s.request(time.Minute)) // An earlier request arrives late.
 		s.sleep(2 * time.Second)
-		require.Zero(r, s.entries[0].Followed)
+		require.Zero(r, s.entries[0].Followed) // Followed says which changes of the plan the engine has applied.
 		last := s.entries[len(s.entries)-1]
 		require.Equal(r, stats.Followed{Changes: 1, From: 3}, last.Followed)
 		require.EqualValues(r, 3, last.Position)
@@ -310,7 +310,7 @@ func TestAnOutboxHasTheBoundsOfTheConfiguration(t *testing.T) {
 		s.start(time.Minute)
 		s.sleep(5 * time.Second)
 		require.Equal(r, []uint64{1, 2, 3}, s.numbers())
-		entries, _ := s.at.attempts[0].outbox.Fill()
+		entries, _ := s.at.attempts[0].outbox.Fill() // the number of buffered entries
 		require.Equal(r, 6, entries)
 	})
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// withUsers returns a request to run three virtual users for d. Each pauses for a second between its iterations.
+// withUsers returns a request to run three virtual users for d. Each pauses for a second between its iterations. A
+// stage is a simulated worker and a fake manager; playAll runs a script on a stage under several seeds.
 func (s *stage) withUsers(d time.Duration) *protocol.Run {
 	request := s.request(d)
 	request.Plan = load.WithUsers(load.Stage{From: 3, To: 3, For: d})
@@ -29,10 +30,10 @@ func TestAWorkerReportsThatItStoodStill(t *testing.T) {
 		s.sleep(4 * time.Second)
 		s.worker.Resume()
 		s.sleep(6 * time.Second)
-		last := s.entries[len(s.entries)-1].Followed
+		last := s.entries[len(s.entries)-1].Followed // how far the users have come in their plan
 		require.InDelta(r, 4, last.LongestStall.Seconds(), 0.5)
-		require.InDelta(r, 3*4000, last.Stalled, 1500)
-		require.Greater(r, last.Reached, 8*time.Second)
+		require.InDelta(r, 3*4000, last.Stalled, 1500)  // user-milliseconds
+		require.Greater(r, last.Reached, 8*time.Second) // the time in the plan until which the users have run
 	})
 }
 

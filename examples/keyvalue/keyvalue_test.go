@@ -38,7 +38,7 @@ func TestTheStoreIsLinearizable(t *testing.T) {
 		})
 	}
 	clients.Wait()
-	c.Calm()
+	c.Calm() // ends the faults
 	for _, server := range servers {
 		c.Eventually("every server answers", 10*time.Second, func() error { return read(history, 0, server) })
 	}

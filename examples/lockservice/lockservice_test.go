@@ -107,7 +107,7 @@ func TestAFencingTokenKeepsEveryUpdate(t *testing.T) {
 	body := counting(true, pausesAndPartitions()...)
 	report := simtest.CheckWith(t, simtest.Options{Seeds: 400}, body)
 	if report.Runs == 400 { // not a replay, and not fewer schedules because of a flag
-		require.NotEmpty(t, report.Reached, "no old token ever came: nothing was shown")
+		require.NotEmpty(t, report.Reached, "no run presented a stale token, so fencing was not tested")
 	}
 }
 

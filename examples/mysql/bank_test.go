@@ -60,7 +60,7 @@ func depositUnderFaults(t *testing.T, bug string) {
 		})
 	}
 	clients.Wait()
-	c.Calm()
+	c.Calm() // ends all faults
 	requireDeposits(t, db, int(confirmed.Load()))
 }
 

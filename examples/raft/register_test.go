@@ -24,7 +24,7 @@ func checkRegister(t *testing.T, reads string) {
 		Servers: startServers(c, reads),
 		Faults:  []cluster.Fault{cluster.Partitions, cluster.Holds},
 		Write: func(ctx context.Context, server string, value int) error {
-			_, err := ask(ctx, server, http.MethodPost, strconv.Itoa(value))
+			_, err := ask(ctx, server, http.MethodPost, strconv.Itoa(value)) // ask sends an HTTP request
 			return err
 		},
 		Read: func(ctx context.Context, server string) (int, error) {

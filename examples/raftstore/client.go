@@ -46,7 +46,7 @@ func (c *Client) do(ctx context.Context, r request) (response, error) {
 		attempt, cancel := rpc.WithTimeout(c.env, ctx, c.timeout)
 		result, err := doMethod.Call(attempt, c.rpc, c.servers[c.server], r)
 		cancel()
-		if err == nil || errors.Is(err, rpc.Invalid) || errors.Is(err, Full) {
+		if err == nil || errors.Is(err, rpc.Invalid) || errors.Is(err, Full) { // Full: the store has no room
 			return result, err
 		}
 		c.server = (c.server + 1) % len(c.servers)

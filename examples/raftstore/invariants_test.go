@@ -43,7 +43,7 @@ func electionSafety() observer {
 	leaders := map[uint64]string{}
 	return func(o check.Observation) error {
 		if fact, ok := o.Event.(elected); ok {
-			term := fact.storage.hard.GetTerm()
+			term := fact.storage.hard.GetTerm() // hard is Raft's HardState.
 			if other := leaders[term]; other != "" && other != o.Node {
 				return fmt.Errorf("%s and %s both lead term %d", other, o.Node, term)
 			}
@@ -151,7 +151,7 @@ func promisesSurvive() observer {
 	return func(o check.Observation) error {
 		p := promises[o.Node]
 		switch fact := o.Event.(type) {
-		case promised:
+		case promised: // The server sends its vote, or says that it has entries.
 			m := fact.message
 			if m.GetTerm() > p.term {
 				p = promise{term: m.GetTerm()}

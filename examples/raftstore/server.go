@@ -121,7 +121,7 @@ func (s *server) recover(disk core.Disk) (err error) {
 	if err != nil {
 		return err
 	}
-	s.env.Note(recovered{s.storage})
+	s.env.Note(recovered{s.storage}) // Note records a fact (see facts.go) for the trace and the invariants.
 	snapshot, err := s.storage.Snapshot()
 	if err != nil {
 		return err

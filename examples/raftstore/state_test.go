@@ -24,9 +24,9 @@ func TestAFullStateStillFitsIntoAMessage(t *testing.T) {
 		require.Less(t, len(s.encode()), 4<<20-1<<10)
 		restored, err := decodeState(s.encode())
 		require.NoError(t, err)
-		require.Equal(t, s.size, restored.size, "or servers would refuse different writes")
+		require.Equal(t, s.size, restored.size, "all servers must agree on the size, and so refuse the same writes")
 		if valueSize > 0 {
-			require.NoError(t, put("0", ""), "a write that makes room")
+			require.NoError(t, put("0", ""), "a full state accepts a write that makes it smaller")
 		}
 	}
 }

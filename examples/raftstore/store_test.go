@@ -34,7 +34,7 @@ func TestStore(t *testing.T) {
 	// Raft draws its election timeouts from crypto/rand.
 	simtest.CheckWith(t, simtest.Options{SeedCryptoRand: true, Faults: faultKinds}, func(r *check.Run) {
 		world, history := r.World(sim.Config{Limit: time.Minute}), r.NewHistory()
-		r.Hold(invariants()...)
+		r.Hold(invariants()...) // These must hold throughout the run.
 		names, servers := []string{"s1", "s2", "s3"}, []core.Address{"s1:7000", "s2:7000", "s3:7000"}
 		// Safety must not depend on CheckQuorum. Without it, a deposed leader stays long enough to do harm.
 		checkQuorum := check.Draw(r, "CheckQuorum", false, false, false, true)

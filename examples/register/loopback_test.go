@@ -67,7 +67,7 @@ func TestRegisterOverLoopbackOutlivesItsProcesses(t *testing.T) {
 	runAll := func() {
 		for i, name := range names {
 			env, disk := nodes[i].Env(), file(filepath.Join(folder, name))
-			server, address, err := offer(env, name, endpoints[i], "127.0.0.1:0", members, disk)
+			server, address, err := startServer(env, name, endpoints[i], "127.0.0.1:0", members, disk)
 			require.NoError(t, err)
 			clients[i] = address
 			env.Go("drive", func() { _ = server.Run(env.Context()) })
@@ -80,7 +80,7 @@ func TestRegisterOverLoopbackOutlivesItsProcesses(t *testing.T) {
 	}
 	ann, err := transport.New(transport.Config{Name: "ann"})
 	require.NoError(t, err)
-	calls, err := listen(ann.Env(), "127.0.0.1:0", func(*rpc.Node) {})
+	calls, err := listen(ann.Env(), "127.0.0.1:0", func(*rpc.Node) {}) // an RPC node without handlers
 	require.NoError(t, err)
 	ann.Env().Go("rpc", func() { _ = calls.Serve(ann.Env().Context()) })
 	client := register.NewClient(calls)

@@ -40,7 +40,7 @@ func (r *Replica) start(op *operation) uint64 {
 // begin starts a round. This replica counts as having answered.
 func (r *Replica) begin(op *operation, phase Kind) {
 	r.rounds++
-	op.round = Round{r.state.Life, r.rounds}
+	op.round = Round{r.state.Life, r.rounds} // Life counts the replica's starts
 	op.phase, op.answered = phase, []string{r.name}
 }
 
@@ -103,7 +103,7 @@ func (r *Replica) giveUp(op *operation) {
 	r.answer(op, Unknown)
 }
 
-func (r *Replica) answer(op *operation, outcome Outcome) {
+func (r *Replica) answer(op *operation, outcome Outcome) { // r.ready is the output that the caller collects
 	r.open = slices.DeleteFunc(r.open, func(other *operation) bool { return other == op })
 	r.ready.Answers = append(r.ready.Answers, Answer{op.id, outcome, op.newest.Value})
 }

@@ -22,24 +22,24 @@ import (
 
 const linearizable = "linearizable register"
 
-// Faults end at faultsEnd; an operation started after that gets a response within the duration maxTicks.
+// Faults end at faultsEnd; an operation started after that gets a response within the duration maxWait.
 const (
 	faultsEnd = 4 * time.Second
 	// A slow link may delay a packet, and all packets behind it, by 25 s in each direction.
-	maxTicks = time.Minute
+	maxWait = time.Minute
 )
 
-// flash is a simulated disk: it keeps the saved state for the next boot of its node.
-type flash struct {
+// simDisk is a simulated disk: it keeps the saved state for the next boot of its node.
+type simDisk struct {
 	env   core.Env
 	sync  time.Duration       // maximum duration of a Save
 	fails func(time.Duration) // may cut the node's power after that time
 	kept  *register.State
 }
 
-func (f flash) Load() (register.State, error) { return *f.kept, nil }
+func (f simDisk) Load() (register.State, error) { return *f.kept, nil }
 
-func (f flash) Save(ctx context.Context, state register.State) error {
+func (f simDisk) Save(ctx context.Context, state register.State) error {
 	if f.env.Rand().IntN(2) == 0 { // a crash during Save may keep the new state or the old one
 		*f.kept = state
 	}
@@ -52,8 +52,8 @@ func (f flash) Save(ctx context.Context, state register.State) error {
 	return err
 }
 
-// offer makes a server that communicates with the other replicas through peers and serves clients at an address.
-func offer(env core.Env, name string, peers core.Endpoint, clients string, members []register.Member,
+// startServer makes a server that reaches the other replicas through peers, and serves clients at an address.
+func startServer(env core.Env, name string, peers core.Endpoint, clients string, members []register.Member,
 	disk register.Disk) (*register.Server, core.Address, error) {
 	server, err := register.NewServer(env, name, members, peers, disk)
 	if err != nil {
@@ -129,9 +129,9 @@ func readsAndWrites(faults sim.Faults) func(r *check.Run) {
 		sync := check.Draw(r, "sync", time.Millisecond, 20*time.Millisecond, 200*time.Millisecond)
 		loss := check.Draw(r, "datagrams lost in a thousand", 0, 200, 400)
 		risk := check.Draw[uint32](r, "power failures in a hundred saves", 0, 10, 30)
-		between := sim.UniformLatency(time.Millisecond, 20*time.Millisecond)
+		latency := sim.UniformLatency(time.Millisecond, 20*time.Millisecond)
 		w := r.World(sim.Config{Network: sim.NetworkConfig{
-			Link: sim.LinkConfig{Latency: between, Loss: loss}, Describe: describe,
+			Link: sim.LinkConfig{Latency: latency, Loss: loss}, Describe: describe,
 			Realistic: loss == 0, // With so much loss, real TCP would hardly get a call through.
 		}})
 		var members []register.Member
@@ -144,7 +144,7 @@ func readsAndWrites(faults sim.Faults) func(r *check.Run) {
 				fails := func(after time.Duration) { powerFails(w, w.Node(name), after, risk) }
 				peers, err := env.Listen(network, name+":1")
 				require.NoError(r, err)
-				server, _, err := offer(env, name, peers, name+":2", members, flash{env, sync, fails, kept})
+				server, _, err := startServer(env, name, peers, name+":2", members, simDisk{env, sync, fails, kept})
 				require.NoError(r, err)
 				err = server.Run(env.Context())
 				require.Error(r, env.Context().Err(), "%s: %v", name, err)
@@ -157,7 +157,7 @@ func readsAndWrites(faults sim.Faults) func(r *check.Run) {
 				require.NoError(r, err)
 				env.Go("rpc", func() { _ = node.Serve(env.Context()) })
 				client := recordingClient{register.NewClient(node), env, history, number}
-				client.live(r, w, names)
+				client.run(r, w, names)
 			})
 		}
 		faults := faults
@@ -182,9 +182,9 @@ func powerFails(w *sim.World, node *sim.Node, after time.Duration, risk uint32) 
 	w.After(after+50*time.Millisecond, "power is back at "+node.Name(), node.Restart)
 }
 
-// live makes a number of calls while there are faults. Then it reads from every server that is up, and repeats each
+// run makes a number of calls while there are faults. Then it reads from every server that is up, and repeats each
 // read until the server responds.
-func (c recordingClient) live(r *check.Run, w *sim.World, servers []string) {
+func (c recordingClient) run(r *check.Run, w *sim.World, servers []string) {
 	ctx, draw := c.env.Context(), c.env.Rand()
 	for i := range operations {
 		server := servers[draw.IntN(len(servers))]
@@ -196,7 +196,7 @@ func (c recordingClient) live(r *check.Run, w *sim.World, servers []string) {
 		_ = c.env.Sleep(ctx, time.Duration(draw.IntN(200))*time.Millisecond)
 	}
 	_ = c.env.Sleep(ctx, faultsEnd-w.Now())
-	for deadline := faultsEnd + maxTicks; len(servers) > 0; {
+	for deadline := faultsEnd + maxWait; len(servers) > 0; {
 		if !w.Node(servers[0]).Up() || c.read(servers[0]) == nil {
 			servers = servers[1:]
 			continue

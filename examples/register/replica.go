@@ -46,7 +46,7 @@ const (
 // NewReplica returns a replica with the state that was saved last, which is zero at the first start.
 func NewReplica(name string, members []string, state State) *Replica {
 	r := &Replica{name: name, members: members, state: state}
-	r.state.Life++
+	r.state.Life++ // the number of starts
 	r.changed()
 	return r
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// The ready-made checks need only requests, and no assertion.
+// The ready-made checks of package cluster need no assertion, only requests: post(i, path) is a request of client i.
 func TestReadyLostUpdate(t *testing.T)        { depositsInOrder(t, "lost-update") }
 func TestFixedReadyLostUpdate(t *testing.T)   { depositsInOrder(t, "") }
 func TestReadyWriteSkew(t *testing.T)         { clerksInOrder(t, "write-skew") }

@@ -108,7 +108,7 @@ func audits(t *testing.T, bug string) {
 func charges(t *testing.T, bug string) {
 	c := cluster.New(t)
 	db := startShop(c, bug)
-	c.Disturb(cluster.Cuts)
+	c.Disturb(cluster.Cuts) // injects faults that break connections, until Calm ends all faults
 	for n := range 3 {
 		post(n, fmt.Sprint("charge?order=order", n)).Send() // it may fail, but not charge twice
 	}

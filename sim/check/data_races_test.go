@@ -39,7 +39,7 @@ func TestDataRacesAreFoundAndReplayedUnlessIgnored(t *testing.T) {
 	with, without := racingClients(sim.Config{DataRaces: true}), racingClients(sim.Config{IgnoreDataRaces: true})
 	without.Name = "ignored"
 	campaign := explore.Campaign{Scenarios: []explore.Scenario{with, without}, Base: 1, Seeds: 20, Parallel: 4}
-	campaign.Collect = true
+	campaign.Collect = true // continue after the first failure
 	reports, err := campaign.Explore(t.Context())
 	require.NoError(t, err)
 	require.Equal(t, 20, reports[0].Failed)

@@ -27,6 +27,7 @@ func (h *hindsight) Observe(o check.Observation) error {
 	return nil
 }
 
+// End returns a check.Earlier, the error that dates a violation back to the step at which it happened.
 func (h *hindsight) End() error {
 	cause, wrong := h.seen[0], h.seen[1]
 	return fmt.Errorf("the order: %w", &check.Earlier{
@@ -38,7 +39,7 @@ func (h *hindsight) End() error {
 func TestAFailureAtTheEndShowsTheEarlierStep(t *testing.T) {
 	h := &hindsight{}
 	outcome := check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
-		r.Hold(h)
+		r.Hold(h) // adds the invariant
 		w := r.World(sim.Config{Stalls: sim.Quiet()})
 		w.Workload(w.AddNode("shop", nil), "pay", func(env core.Env) {
 			for _, noted := range []fact{"paid", "paid again", "idle", "idle"} {

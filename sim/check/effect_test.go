@@ -27,7 +27,7 @@ func TestACallWithoutAResponseEndsAtItsObservedEffect(t *testing.T) {
 			op.TookEffect()
 		}
 		h.Call(1, read{}).Return(0)
-		assert.Equal(t, want, check.Linearizable(register, h, time.Minute), "told %v", described)
+		assert.Equal(t, want, check.Linearizable(register, h, time.Minute), "described %v", described)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestEffectOfAnAnsweredCallIsAHint(t *testing.T) {
 	stale.Return(0)
 	op.TookEffect()
 	assert.Equal(t, check.Illegal, check.Linearizable(register, h, time.Minute),
-		"the effects are in an order that explains the answers, and one is not in its call's time")
+		"the order of the effects would explain the responses, but the write has its effect after its return")
 }
 
 func TestRefusedCallThatTookEffectIsIllegal(t *testing.T) {
@@ -108,10 +108,10 @@ func (applied) AppendText(b []byte) []byte { return append(b, "applied"...) }
 func TestNotedFactsAreEffects(t *testing.T) {
 	o := run(func(r *check.Run) {
 		h := r.NewHistory()
-		question := []*check.Operation{h.Call(0, write{1}), h.Call(1, write{2})}
+		calls := []*check.Operation{h.Call(0, write{1}), h.Call(1, write{2})}
 		r.Hold(check.Effects(func(o check.Observation) *check.Operation {
 			if f, ok := o.Event.(applied); ok {
-				return question[f.number]
+				return calls[f.number]
 			}
 			return nil
 		}))

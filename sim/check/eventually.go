@@ -89,7 +89,7 @@ func (e *eventually) result() explore.Eventual {
 	case e.excused:
 		became.Excused = 1
 	default:
-		became.Early = 1
+		became.Early = 1 // the run has ended before the deadline
 	}
 	return became
 }

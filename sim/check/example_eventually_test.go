@@ -68,7 +68,7 @@ func decisions(r *check.Run, needed int) {
 			}
 			return nil
 		},
-		Excused: func() bool { return len(w.Core()) < 2 },
+		Excused: func() bool { return len(w.Core()) < 2 }, // Core returns the voters that are not lost for good.
 	}))
 	require.NoError(r, w.Inject(sim.Faults{
 		Kinds: []sim.FaultKind{sim.FaultPartition, sim.FaultCore}, Until: faultsLast,

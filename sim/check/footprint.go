@@ -13,7 +13,7 @@ import (
 // except names what may differ, such as counters and times: keys of the result, fields, or types ("core.Instant").
 // Footprint does not follow interfaces, and takes no locks. Call it within a World, where one task runs at a time.
 func Footprint[T any](server T, except ...string) map[string]int64 {
-	if detector.Built {
+	if detector.Built { // The program has the race detector, which must ignore these reads.
 		defer detector.Hide().Restore()
 	}
 	return inspect.Footprint(server, except)

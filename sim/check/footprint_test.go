@@ -11,7 +11,8 @@ import (
 )
 
 // A footprint has the sum of each integer or bool field and the length of each map, over all values that a server
-// refers to. A value that is reachable in two ways, as newest is here, counts once.
+// refers to. A value that is reachable in two ways, as newest is here, counts once. The further arguments of Footprint
+// name types and fields to leave out.
 func TestAFootprintSumsUpEachFieldOnce(t *testing.T) {
 	type lease struct {
 		cores uint32

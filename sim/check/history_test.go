@@ -59,7 +59,7 @@ func TestCallWithoutAnswerMayTakeEffectLaterOrNever(t *testing.T) {
 	h.Call(0, write{1})
 	h.Call(1, read{}).Return(1)
 	h.Call(1, read{}).Return(0)
-	assert.Equal(t, check.Illegal, check.Linearizable(register, h, time.Minute), "writes do not come undone")
+	assert.Equal(t, check.Illegal, check.Linearizable(register, h, time.Minute), "a write cannot be undone")
 }
 
 func TestRefusedCallDidNotHappen(t *testing.T) {
@@ -125,7 +125,7 @@ func TestRunWithATraceKeepsItsJudgedHistories(t *testing.T) {
 		})
 		r.Linearizable("the register", register, h, time.Minute)
 	}
-	o := check.Execute(check.Settings{Keep: trace.All}, body)
+	o := check.Execute(check.Settings{Keep: trace.All}, body) // o.Judged has the histories that were checked
 	require.Len(t, o.Judged, 1)
 	judged := o.Judged[0]
 	assert.Equal(t, "the register", judged.Name)
@@ -140,7 +140,7 @@ func TestRunWithATraceKeepsItsJudgedHistories(t *testing.T) {
 	assert.Greater(t, first.Ended.Step, first.Called.Step)
 	assert.Equal(t, []trace.Ending{trace.Returned, trace.Refused, trace.Open},
 		[]trace.Ending{first.Ending, judged.Operations[1].Ending, judged.Operations[2].Ending})
-	require.Len(t, judged.Checked, 2, "without what was refused")
+	require.Len(t, judged.Checked, 2, "the refused operation is not checked")
 	assert.Equal(t, judged.Operations[2].Called.Position, judged.Checked[1].Call)
 	assert.Empty(t, check.Execute(check.Settings{}, body).Judged)
 }

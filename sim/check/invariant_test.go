@@ -59,7 +59,7 @@ func noting(times int) func(env core.Env) {
 
 func TestBrokenInvariantEndsTheRunAtThatStep(t *testing.T) {
 	o := run(func(r *check.Run) {
-		r.Hold(&atMost{fact: "go", limit: 2})
+		r.Hold(&atMost{fact: "go", limit: 2}) // Hold adds an invariant that must hold during the run.
 		inTask(r, noting(10))
 	})
 	f := o.Failure
@@ -105,7 +105,7 @@ func TestScannersRunPeriodicallyAndAtTheEnd(t *testing.T) {
 		inTask(r, noting(1))
 	})
 	require.Nil(t, o.Failure)
-	assert.Equal(t, 1, looks, "a run shorter than the distance of two scans is looked at once, at its end")
+	assert.Equal(t, 1, looks, "a run shorter than the scan interval is scanned once, at its end")
 }
 
 func TestScanThatFailsEndsTheRun(t *testing.T) {
@@ -176,6 +176,7 @@ func TestAnAddedInvariantSeesOnlyLaterFacts(t *testing.T) {
 
 func TestViolationsWrapTheInvariantsError(t *testing.T) {
 	lost := errors.New("a write is lost")
+	// check.Earlier wraps a violation that an invariant has noticed only after it happened.
 	err := &check.Broken{Invariant: "durable", Cause: &check.Earlier{Node: "n", Err: lost}}
 	require.EqualError(t, err, `invariant "durable" broken: a write is lost`)
 	require.ErrorIs(t, err, lost)

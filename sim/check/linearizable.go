@@ -45,6 +45,8 @@ func Linearizable(model porcupine.Model, h *History, timeout time.Duration) Judg
 
 // judge returns the judgement of a history, or Unknown and the failure for a panic of the model.
 func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement, *explore.Failure) {
+	// operations is the history in porcupine's form. contradicted is an operation that took effect although its client
+	// was told that it had not.
 	operations, contradicted := h.checked()
 	if contradicted != nil {
 		return Illegal, nil
@@ -106,7 +108,7 @@ func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeo
 		r.fail(panicked)
 		return judgement
 	}
-	if r.keep != 0 {
+	if r.keep != 0 { // the run keeps its trace
 		r.noteHistory(h.judged(name, model, judgement))
 	} else {
 		r.noteHistory(explore.Judged{Name: name, Operations: h.Operations()})
@@ -145,6 +147,8 @@ func (h *History) Check(model porcupine.Model, timeout time.Duration) error {
 // describeContradiction returns the first contradiction in a history, as lines that begin with a newline.
 func describeContradiction(judged explore.Judged) string {
 	var b strings.Builder
+	// Each part is checked independently. Broken is its contradiction, if it has one, and Broken.With lists the
+	// operations whose responses cannot all be correct.
 	for _, part := range linear.Explain(judged).Parts {
 		if part.Broken == nil {
 			continue
@@ -192,7 +196,7 @@ func (r *Run) noteHistory(judged explore.Judged) {
 	if slices.ContainsFunc(judged.Operations, hasResponse) {
 		r.responded = append(r.responded, judged.Name)
 	} else {
-		r.silent = append(r.silent, judged.Name)
+		r.silent = append(r.silent, judged.Name) // the histories without any response
 	}
 }
 

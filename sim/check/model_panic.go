@@ -103,6 +103,8 @@ func (g *modelGuard) caught() *explore.Failure {
 // forReports returns a model whose Step does not panic. A report tries orders and responses that the check never tried,
 // so it can cause new panics. A step that panics counts as illegal, unless its operation has no response.
 func forReports(model porcupine.Model) porcupine.Model {
+	// object marks a built-in model, such as a register or a queue, or is nil. The mark is carried by Step, so Declare
+	// must put it on the new Step.
 	step, object := stepOf(model), linear.ObjectOf(model)
 	model.StepContext = nil
 	model.Step = func(state, input, output any) (legal bool, next any) {

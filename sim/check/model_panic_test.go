@@ -47,7 +47,7 @@ func TestAModelThatPanicsFailsTheRunAtItsLine(t *testing.T) {
 		require.NotNil(t, o.Failure)
 		assert.Equal(t, place, o.Failure.Key)
 		assert.Contains(t, o.Failure.Message, "the output was check.NoAnswer{}")
-		assert.Empty(t, o.Unknown)
+		assert.Empty(t, o.Unknown) // no check is undecided
 	}
 	assert.ErrorContains(t, lostIncrement().Check(m, time.Minute), "the model panicked at "+place)
 	assert.Panics(t, func() { check.Linearizable(m, lostIncrement(), time.Minute) })

@@ -52,7 +52,8 @@ func TestAlwaysLooksAfterEveryStep(t *testing.T) {
 		wrongForAStep(r, func(number *int) { r.Hold(&atMost{fact: "x", state: notZero(number)}) })
 	})
 	require.NotNil(t, o.Failure)
-	assert.Equal(t, "none at all", o.Failure.Message, "a scan does not see it")
+	// atMost is an invariant that checks its state only in scans. It fails at the end, as no fact "x" was noted.
+	assert.Equal(t, "none at all", o.Failure.Message, "a periodic scan must miss the briefly wrong number")
 }
 
 func TestAlwaysMayBeAddedAfterItsWorldIsCreated(t *testing.T) {
@@ -66,7 +67,7 @@ func TestAlwaysMayBeAddedAfterItsWorldIsCreated(t *testing.T) {
 		w.Run()
 	})
 	require.Nil(t, o.Failure)
-	assert.EqualValues(t, 2*(o.Steps+1), looks, "each once a step, and once at the end")
+	assert.EqualValues(t, 2*(o.Steps+1), looks, "each invariant is checked after every step, and at the end")
 }
 
 func TestUnreachableFailsByItsName(t *testing.T) {
@@ -106,6 +107,7 @@ func recovering(serves, lasts time.Duration, healed check.Healed) explore.Outcom
 			return nil
 		}
 		r.Hold(check.Eventually(w, healed))
+		// NoSwarm enables all the listed kinds of faults, and not a random subset.
 		require.NoError(r, w.Inject(sim.Faults{
 			Kinds: []sim.FaultKind{sim.FaultCrash}, NoSwarm: true, Intensity: 20, Until: 10 * time.Second,
 			Nodes: map[sim.FaultKind][]string{sim.FaultCrash: {"server"}},
@@ -159,21 +161,21 @@ func TestEventuallyIsNotHeldByAStepThatComesTooLate(t *testing.T) {
 	for _, early := range []bool{false, true} {
 		o := run(func(r *check.Run) {
 			w := r.World(sim.Config{Stalls: sim.Quiet()})
-			so := false // whether the condition is met
+			isMet := false
 			r.Hold(check.Eventually(w, check.Healed{
 				Name: "so", Within: time.Second, From: func() time.Duration { return time.Second },
 				Holds: func(time.Duration) error {
-					if !so {
+					if !isMet {
 						return errors.New("it is not")
 					}
 					return nil
 				},
 			}))
 			w.Workload(w.AddNode("n1", nil), "work", func(env core.Env) {
-				so = early
+				isMet = early
 				_ = env.Sleep(env.Context(), 1500*time.Millisecond)
 				_ = env.Sleep(env.Context(), time.Hour)
-				so = true
+				isMet = true
 				_ = env.Sleep(env.Context(), time.Hour)
 			})
 			w.Run()

@@ -165,6 +165,7 @@ func TestDrawnValuesAreChoicesAndAreShown(t *testing.T) {
 	assert.Equal(t, map[string]int{"config draw workers 0": 2}, recorder.Answers())
 }
 
+// Swarm draws a random subset of its values for each run, as in swarm testing.
 func TestSwarmReportsWhatItDrew(t *testing.T) {
 	var in []string
 	body := func(r *check.Run) { in = check.Swarm(r, "operations", "read", "write", "cancel") }
@@ -300,7 +301,7 @@ func TestPicksOfASecondWorldReplayUnderTheirOwnKeys(t *testing.T) {
 			w.Run()
 		}
 	}
-	seconds := 0 // the number of recorded picks in the second World
+	secondWorldPicks := 0
 	for seed := range uint64(30) {
 		recorder := choice.NewRecorder(lastFirst{choice.NewSeeded(seed)})
 		recorded := check.Execute(check.Settings{Name: "two worlds", Chooser: recorder}, body)
@@ -310,11 +311,11 @@ func TestPicksOfASecondWorldReplayUnderTheirOwnKeys(t *testing.T) {
 		require.Empty(t, replayer.NeverAsked())
 		for key := range recorder.Answers() {
 			if strings.HasPrefix(key, "pick world2/") {
-				seconds++
+				secondWorldPicks++
 			}
 		}
 	}
-	require.NotZero(t, seconds)
+	require.NotZero(t, secondWorldPicks)
 }
 
 func TestASettingIsInTheOutcomeOfAFailure(t *testing.T) {

@@ -22,8 +22,10 @@ func (r *Run) vacuousChecks() (checks []string) {
 	return checks
 }
 
-// addUnchecked copies the result of World.Unchecked of each World into the outcome's fields of the same names.
-// The Worlds must be closed.
+// addUnchecked copies the result of World.Unchecked of each World into the outcome's fields of the same names. They
+// describe what may hide a failure: workloads that have not returned (Undone), tasks that were stopped during a panic
+// (Panics), callbacks and faults that were never due (Unreached), calls of Env.Rand (Random), and the line at which
+// test code shares memory without synchronization (SharedAt). The Worlds must be closed.
 func (r *Run) addUnchecked(o *explore.Outcome) {
 	for _, w := range r.worlds {
 		u := w.Unchecked()

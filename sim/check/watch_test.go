@@ -52,7 +52,7 @@ func TestFollowerIsNotifiedOfEveryStepAndChangesNothing(t *testing.T) {
 		f.world.Run()
 	})
 	require.Zero(t, f.wrong)
-	assert.Equal(t, followed.Steps+1, f.done, "once more at the end")
+	assert.Equal(t, followed.Steps+1, f.done, "StepDone is called once more at the end of the run")
 	bare := check.Execute(check.Settings{Chooser: choice.NewSeeded(4)}, func(r *check.Run) {
 		napping(r).Run()
 	})

@@ -114,7 +114,7 @@ func TestWeightsAreProportions(t *testing.T) {
 	for i, want := range []float64{0, .6, .3, .1} {
 		require.InDelta(t, want, float64(counts[i])/draws, .01)
 	}
-	require.Zero(t, s.Ask(NewSeeded(3), 2, []uint32{0, 0}), "no weight at all: the quiet answer")
+	require.Zero(t, s.Ask(NewSeeded(3), 2, []uint32{0, 0}), "if all weights are 0, the answer is the default")
 }
 
 func TestSeededDoesNotAllocate(t *testing.T) {
@@ -163,6 +163,7 @@ func TestSkippingAQuestionKeepsTheAnswersOfLaterOnes(t *testing.T) {
 	require.Equal(t, asked.Ask(NewSeeded(1), alternatives, nil), skipped.Ask(NewSeeded(1), alternatives, nil))
 }
 
+// Touched is the set of resources that a step has used. Meets reports whether the order of two steps may matter.
 func TestStepsConflictIfTheyShareAResourceOrOneTouchedEverything(t *testing.T) {
 	for _, c := range []struct {
 		a, b Touched

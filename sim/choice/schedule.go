@@ -18,7 +18,7 @@ type Scheduled interface {
 
 // ScheduleOf returns a chooser's schedule, and a function that reports the answers of the run to the chooser. It
 // returns false if the chooser has no schedule.
-func ScheduleOf(chooser Chooser) (s Schedule, answered func(c Choice, answer int), ok bool) {
+func ScheduleOf(chooser Chooser) (s Schedule, report func(c Choice, answer int), ok bool) {
 	scheduled, ok := chooser.(Scheduled)
 	if !ok {
 		return Schedule{}, nil, false

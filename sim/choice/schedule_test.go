@@ -22,15 +22,15 @@ func TestScheduleOfAReplayerHasItsAnswersAndItsFallbacksSeed(t *testing.T) {
 	require.NotZero(t, s.Seed)
 
 	_, _, ok = choice.ScheduleOf(struct{ choice.Chooser }{choice.NewSeeded(1)})
-	require.False(t, ok, "a chooser without a Schedule method has to be asked")
+	require.False(t, ok, "a chooser without a Schedule method has no schedule")
 }
 
 func TestAnswersOfAnotherProcessAreRecorded(t *testing.T) {
 	replayer := choice.NewReplayer(map[string]int{"stall g1 3": 2, "stall g1 4": 1}, nil)
 	recorder := choice.NewRecorder(replayer)
-	_, answered, ok := choice.ScheduleOf(recorder)
+	_, report, ok := choice.ScheduleOf(recorder)
 	require.True(t, ok)
-	answered(choice.Choice{Kind: choice.Stall, Stream: choice.NewStream(choice.Stall, "g1"), N: 3, Alternatives: 3}, 2)
+	report(choice.Choice{Kind: choice.Stall, Stream: choice.NewStream(choice.Stall, "g1"), N: 3, Alternatives: 3}, 2)
 	require.Equal(t, map[string]int{"stall g1 3": 2}, recorder.Answers())
 	require.Equal(t, []string{"stall g1 4"}, replayer.NeverAsked())
 }
@@ -60,7 +60,7 @@ func (c *countedSchedule) Schedule() (choice.Schedule, bool) {
 
 func TestRecordingAnAnswerDoesNotCopyTheSchedule(t *testing.T) {
 	next := &countedSchedule{Replayer: choice.NewReplayer(nil, nil)}
-	_, answered, _ := choice.ScheduleOf(choice.NewRecorder(choice.NewRecorder(next)))
-	answered(choice.Choice{Kind: choice.Stall, Stream: choice.NewStream(choice.Stall, "g1"), Alternatives: 3}, 2)
+	_, report, _ := choice.ScheduleOf(choice.NewRecorder(choice.NewRecorder(next)))
+	report(choice.Choice{Kind: choice.Stall, Stream: choice.NewStream(choice.Stall, "g1"), Alternatives: 3}, 2)
 	require.Equal(t, 1, next.copies)
 }

@@ -40,8 +40,11 @@ func New(t testing.TB) *Cluster {
 	// The next two calls must stay as they are, although the cleanup does nothing. Each has scheduling points, and
 	// failure files identify a delay by the number of its point, so removing a call would invalidate existing files.
 	t.Cleanup(func() { _ = t.Failed() })
+	// hosted means that the test runs as a node of a simulated cluster. searched means that a windtunnel command has
+	// started this process, and work.Seeded that the process runs under the seeded scheduler.
 	_, hosted := os.LookupEnv(control.TestVariable)
 	if work, searched := program.AssignedWork(); searched && work.Seeded {
+		// Announce tells the command which protocol version this library speaks.
 		if err := handshake.Announce(); err != nil {
 			t.Fatalf("cluster: %v", err)
 		}

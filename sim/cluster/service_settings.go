@@ -48,6 +48,7 @@ func (s *service) describe(sql dbstate.Server) dbstate.Service {
 			described.Redis = append(described.Redis, server)
 		}
 	}
+	// Disturbed has the nodes that may crash while requests are retried.
 	described.Disturbed = dbstate.SurvivingCrashes(s.nodes, all)
 	return described
 }

@@ -101,7 +101,7 @@ func (s *storeCheck) write(mayLosePower bool) (powerFailed bool) {
 	end := s.call(mayLosePower, "write", strconv.Itoa(next))
 	maps.Copy(s.stored, numbers(string(end.Output), "stored"))
 	switch {
-	case end.Off:
+	case end.Off: // The power has failed.
 		s.after = afterPowerCut
 	// secondModel is set only in replays of failure files that were recorded without this check.
 	case end.Code == 0 && len(s.stored) == 0 && !secondModel:

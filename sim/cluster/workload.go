@@ -84,6 +84,7 @@ func (c *Cluster) newWorkload(servers []*Node, plan faultPlan, d time.Duration, 
 		c.t.Fatalf("cluster: workload: %v", err)
 	}
 	if len(plan.faults) == 0 && !singleCheck {
+		// A Gap becomes a "not checked" line of the report. SetFaults is its advice.
 		records.Gap.Send("faults in "+c.t.Name()+", whose workload injects none", records.SetFaults)
 	}
 	return &workload{
@@ -122,7 +123,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		reply = w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
 	}
 	w.reportsWrites = string(reply.Output) == control.Written
-	awaitOperator := w.startOperator()
+	awaitOperator := w.startOperator() // the operator is a goroutine that performs actions beside the faults
 	end := time.Now().Add(w.length)
 	served := !early || w.tryFirst(first, end)
 	if served {
@@ -156,7 +157,7 @@ func (w *workload) hasDiskErrors() bool {
 	if err != nil {
 		w.c.t.Fatal(err)
 	}
-	return !reply.Absent
+	return !reply.Absent // Absent: no disk has had an error
 }
 
 // tryFirst reports whether the first requests succeed, one after the other, before the faults end.

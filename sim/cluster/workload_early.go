@@ -8,7 +8,7 @@ import (
 )
 
 // endsEarly says that clients stop at the first wrong response. It is false in replays of failure files from versions
-// whose clients kept running.
+// whose clients kept running, or whose workloads checked their servers only once (singleCheck).
 var endsEarly = !singleCheck && os.Getenv(control.LateEndVariable) == ""
 
 // errHalted ends a client in place of its next request.

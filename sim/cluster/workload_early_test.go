@@ -37,7 +37,7 @@ func requireSameVerdicts(t *rapid.T, h history, early readCheck, isWrong func(hi
 		found := early(known, read)
 		require.Equal(t, isWrong(known), found.rule != "", found.text)
 		if found.rule != "" {
-			require.True(t, isWrong(h), "no later response explains it")
+			require.True(t, isWrong(h), "the whole history must be wrong, too")
 			require.Contains(t, found.involved, read)
 			return
 		}

@@ -87,6 +87,8 @@ func (w *workload) startOperator() (wait func()) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
+		// The host replies with the action's name in Output and its server in Node, or with Absent once the faults have
+		// ended. Each request reports the error of the previous action in Args.
 		for next := (control.Request{Action: control.NextAction, Nodes: namesOf(w.servers)}); ; {
 			reply, err := w.c.host.Send(next)
 			if err != nil {

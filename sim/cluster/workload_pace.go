@@ -29,7 +29,7 @@ func (w *workload) drawLength() time.Duration {
 	if err != nil {
 		w.c.t.Fatal(err)
 	}
-	return reply.Delayed
+	return reply.Delayed // For DrawLength, this field has the drawn length.
 }
 
 // drawPause returns how long a client waits until its next request, which begins shortly after a tick of control.Beat.

@@ -11,8 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// singleCheck says that the run replays a failure that was recorded when workloads checked their servers only once.
-// Such a run skips checkRecovery, whose calls of t.Helper would add scheduling points and so break the replay.
+// singleCheck says that the run replays a failure that was recorded when workloads checked their servers only once, as
+// they did up to version 2 of the simulated machine (secondModel). Such a run skips checkRecovery, whose calls of
+// t.Helper would add scheduling points and so break the replay.
 var singleCheck = secondModel || os.Getenv(control.SingleCheckVariable) != ""
 
 const (
@@ -74,8 +75,8 @@ func (w *workload) resumeLoad(r recovery) {
 // checkService checks the history, and that the servers serve reads and writes again.
 func (w *workload) checkService(r recovery) {
 	w.c.t.Helper()
-	since := moment{order: w.events}
-	r.judge() // Judge first, because a new write to a register would hide a lost write.
+	since := moment{order: w.events} // now, in the order of the history's events
+	r.judge()                        // Judge first, because a new write to a register would hide a lost write.
 	w.requireWrite(r.write)
 	silent := w.awaitServers(r, since)
 	if len(silent) > 0 && w.everyServer && w.diskFailed {
@@ -124,7 +125,8 @@ func (w *workload) reportOrWarn(found anomaly, summary string) {
 	if w.everyServer {
 		w.report(found)
 	} else if found.rule != "" {
-		// The test has not asked for this check, so the run still counts as a pass.
+		// The test has not asked for this check, so the run still counts as a pass. A Gap record tells the user what
+		// was not checked.
 		w.c.t.Logf("cluster: %s after the faults: %s", summary, found.text)
 		records.Gap.Send(fmt.Sprintf("recovery in %s, where in some runs %s after the faults", w.c.t.Name(), summary),
 			"set EveryServer to make that a failure")

@@ -19,6 +19,8 @@ func TestOnlyRequestsAfterTheFaultsShowARecovery(t *testing.T) {
 		require.Equal(t, want, fmt.Sprint(script(text).silentSince(moment{order: 4}, []string{"a"})), text)
 	}
 	h := script("r? r? w")
+	// A silence has the server, whether it has served no read, whether it has served no write, and its latest request
+	// of such a kind.
 	require.Equal(t, []silence{{"a", true, false, h.reads[1]}, {"b", true, true, operation{}}},
 		h.silentSince(moment{}, []string{"a", "b"}))
 }

@@ -19,6 +19,9 @@ import (
 
 // campaign runs a campaign and returns its reports. Most tests use two dice-throwing scenarios from another test file:
 // rare fails in 5 of 216 schedules, and safe never fails.
+//
+// In a Campaign, Base is the first seed, Collect continues after a failure, and TwinEvery says how often a seed runs
+// twice to check determinism (-1: never). Diverged is set if two runs of one seed differ.
 func campaign(t *testing.T, c explore.Campaign) []explore.Report {
 	t.Helper()
 	reports, err := c.Explore(context.Background())
@@ -54,7 +57,7 @@ func TestACampaignFromAFailingSeedFailsInItsFirstRun(t *testing.T) {
 func TestFoundFailureIsRecordedWithTraceAndChoices(t *testing.T) {
 	found := campaign(t, explore.Campaign{Scenarios: []explore.Scenario{rare}, Seeds: 5000})[0].Found[0]
 	assert.Len(t, found.Outcome.Trace, 3)
-	assert.Equal(t, uint64(3), found.Asked)
+	assert.Equal(t, uint64(3), found.Asked) // the number of choices that the run has asked for
 	assert.Len(t, found.File.Choices, 3)
 	assert.Nil(t, found.Diverged)
 	assert.Equal(t, 1, found.Times)
@@ -70,7 +73,7 @@ func TestNewFailureIsReportedWhileTheCampaignContinues(t *testing.T) {
 		NewFailure: func(scenario string, found explore.Found) {
 			assert.Equal(t, rare.Name, scenario)
 			key := found.Outcome.Failure.Key
-			assert.NotContains(t, after, key, "it is no longer new")
+			assert.NotContains(t, after, key, "each failure is reported as new only once")
 			after[key] = runs
 			answer, err := explore.Replay(found.File, rare.Body)
 			require.NoError(t, err)
@@ -108,7 +111,7 @@ func TestCollectFindsEveryKeyOnceAtItsFirstSeed(t *testing.T) {
 func TestCollectReportsTheRunWithTheFewestChoices(t *testing.T) {
 	counted := explore.Scenario{Name: rare.Name, Body: func(chooser choice.Chooser, keep bool) explore.Outcome {
 		o := rare.Body(chooser, keep)
-		o.NonDefault = int(o.Hash % 100)
+		o.NonDefault = int(o.Hash % 100) // the number of non-default choices
 		return o
 	}}
 	smallest := map[string]int{}
@@ -197,6 +200,7 @@ func TestCancelledCampaignReportsWhatItHas(t *testing.T) {
 func TestReportSumsWhatRunsReached(t *testing.T) {
 	r := campaign(t, explore.Campaign{Scenarios: []explore.Scenario{safe}, Seeds: 30})[0]
 	assert.Equal(t, []explore.Count{{Name: "face 0", Times: 30}}, r.Reached)
+	// Biting counts the injections that had an effect.
 	assert.Equal(t, []explore.Fault{{Kind: "throw", Injected: 30, Biting: 30}}, r.Faults)
 	assert.Equal(t, 30*time.Second, r.Virtual)
 	assert.Equal(t, uint64(30), r.Steps)
@@ -266,7 +270,7 @@ func TestFailureThatDoesNotComeBackIsNotReported(t *testing.T) {
 func TestBlockedRepetitionIsNoDivergence(t *testing.T) {
 	for _, of := range []struct {
 		fails       bool // the first run fails
-		repeatEvery int  // Campaign.TwinEvery: how often a seed runs twice to check determinism
+		repeatEvery int  // Campaign.TwinEvery
 	}{{false, 0}, {true, 0}, {true, -1}} {
 		fails, runs := of.fails, 0
 		body := func(chooser choice.Chooser, keep bool) explore.Outcome {

@@ -26,7 +26,7 @@ func (d Demands) Unmet(r Report) []string {
 		unmet = append(unmet, fmt.Sprintf("fault %q never did anything: %s", kind, r.fault(kind).text()))
 	}
 	for _, e := range r.Eventually {
-		if e.Held == 0 {
+		if e.Held == 0 { // the number of runs in which the condition became true in time
 			unmet = append(unmet, fmt.Sprintf("%q was never judged: %s", e.Name, e.text()))
 		}
 	}
@@ -40,7 +40,8 @@ func (d Demands) Never(r Report) []string {
 	})
 }
 
-// Idle returns the kinds of Faults that never took effect in the runs of a report.
+// Idle returns the kinds of Faults that never took effect in the runs of a report. Fault.Biting counts the injections
+// that took effect.
 func (d Demands) Idle(r Report) []string {
 	return slices.DeleteFunc(slices.Clone(d.Faults), func(kind string) bool { return r.fault(kind).Biting > 0 })
 }
@@ -68,6 +69,8 @@ func (f Fault) text() string {
 // And combines the report with another one about the same scenario: counts are added, and the failures of more
 // are appended.
 func (r Report) And(more Report) Report {
+	// These three lists name the checks that had nothing to judge, the workloads that did not return, and the scheduled
+	// calls that were never due.
 	r.Vacuous = inAllRuns(r.Vacuous, r.Runs, more.Vacuous, more.Runs)
 	r.Undone = inAllRuns(r.Undone, r.Runs, more.Undone, more.Runs)
 	r.Unreached = inAllRuns(r.Unreached, r.Runs, more.Unreached, more.Runs)

@@ -12,7 +12,7 @@ import (
 )
 
 // partly returns a report that meets only some of the demands in demanded. Fault.Biting counts the injections that took
-// effect.
+// effect. Eventual.Early counts the runs that ended before the condition was due.
 func partly() explore.Report {
 	return explore.Report{
 		Scenario: "s", Runs: 7, Virtual: time.Second,
@@ -72,6 +72,7 @@ func TestDemandsNameWhatWasNeverReachedOrHadNoEffect(t *testing.T) {
 		Reached: []explore.Count{{Name: "other", Times: 1}, {Name: "seen", Times: 1}, {Name: "zero"}},
 		Faults:  []explore.Fault{{Kind: "crash", Injected: 1, Biting: 1}, {Kind: "loss", Injected: 9}},
 	}
+	// Never returns the states that no run reached, and Idle the faults that never took effect.
 	require.Equal(t, []string{"zero", "absent"}, demands.Never(report))
 	require.Equal(t, []string{"loss", "pause"}, demands.Idle(report))
 	require.Equal(t, []string{"seen", "zero", "absent"}, demands.Never(explore.Report{}), "the demands are unchanged")

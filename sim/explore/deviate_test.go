@@ -33,7 +33,7 @@ func TestDeviationChangesOnlyItsBucket(t *testing.T) {
 	for i, times := range changed {
 		assert.Equal(t, 1, times, "choice %d is in one bucket", i)
 	}
-	assert.Greater(t, len(changed), 950, "all are in some bucket; one in a hundred was 7 anyway")
+	assert.Greater(t, len(changed), 950, "every choice must change, except the few that were already 7")
 }
 
 func TestAnyBytesAreASchedule(t *testing.T) {
@@ -42,7 +42,7 @@ func TestAnyBytesAreASchedule(t *testing.T) {
 	assert.Empty(t, deviations)
 
 	seed, deviations = explore.FromBytes([]byte{1, 0, 0, 0, 0, 0, 0, 0xff, 2, 0, 3, 0, 9, 9, 9})
-	assert.Equal(t, uint64(1), seed, "below 2^53")
+	assert.Equal(t, uint64(1), seed, "a seed is cut to 53 bits")
 	assert.Equal(t, []explore.Deviation{{Bucket: 2, Value: 3}}, deviations)
 
 	_, deviations = explore.FromBytes(make([]byte, 5000))

@@ -44,7 +44,7 @@ type tally struct {
 	vacuous, undone, unreached, panics              []string // see Report
 }
 
-// failing is the earliest run that failed with a key, and the number of runs that failed with that key.
+// failing is the earliest run (Ran) that failed with a key, and the number of runs that failed with that key.
 type failing struct {
 	Ran
 	variant string // what Campaign.Variant returns for the failure; different variants count as different keys
@@ -184,6 +184,8 @@ func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence) (newFai
 // add reports whether the run is the first one that failed with its key.
 func (t *tally) add(ran Ran, diverged *Divergence, c *Campaign) (newFailure bool) {
 	o := ran.Outcome
+	// Vacuous lists the checks that had nothing to judge, Undone the workloads that did not return, and Unreached the
+	// scheduled actions that were never due. Unknown lists the checks that ran out of time.
 	t.vacuous = inAllRuns(t.vacuous, t.runs, o.Vacuous, 1)
 	t.undone = inAllRuns(t.undone, t.runs, o.Undone, 1)
 	t.unreached = inAllRuns(t.unreached, t.runs, o.Unreached, 1)

@@ -10,7 +10,7 @@ import (
 
 // A die with a hundred faces fails if it shows 99. A campaign finds that failure, and the failure file reproduces it.
 func Example() {
-	die := func(chooser choice.Chooser, keep bool) explore.Outcome {
+	die := func(chooser choice.Chooser, _ bool) explore.Outcome {
 		face := choice.NewStream(choice.Fault, "die").Ask(chooser, 100, nil)
 		o := explore.Outcome{Hash: uint64(face)}
 		if face == 99 {

@@ -110,7 +110,7 @@ func (e Exhaustive) search(ctx context.Context, t *tree) (Exhausted, error) {
 			done.Schedules++
 		}
 		done.Deepest = max(done.Deepest, t.depth)
-		if len(outcome.Unknown) > 0 {
+		if len(outcome.Unknown) > 0 { // some checks ran out of time
 			done.Unjudged++
 		}
 		if outcome.Failure != nil {

@@ -25,7 +25,7 @@ func world(t testing.TB, name string, program func(w *sim.World)) explore.Scenar
 		t.Cleanup(spare.Close)
 	}
 	return explore.Scenario{Name: name, Body: func(chooser choice.Chooser, keep bool) explore.Outcome {
-		config := sim.Config{Chooser: chooser, Stalls: sim.Quiet(), Spare: spare}
+		config := sim.Config{Chooser: chooser, Stalls: sim.Quiet(), Spare: spare} // Quiet: no task is delayed
 		if keep {
 			config.Keep = trace.All
 		}
@@ -122,14 +122,14 @@ func TestReductionLeavesOneOrderOfIndependentTasks(t *testing.T) {
 
 func TestAnIncompleteSearchIsReported(t *testing.T) {
 	scenario := world(t, "steppers", steppers([]int{8, 8}, func(string) {}))
-	done := exhaust(t, explore.Exhaustive{Scenario: scenario, Most: 6435})
+	done := exhaust(t, explore.Exhaustive{Scenario: scenario, Most: 6435}) // Most limits the runs: half of all
 	assert.False(t, done.Complete)
 	assert.InDelta(t, .5, done.Covered, .01)
 	assert.Equal(t, "6,435 schedules, not complete: some 50 % of what there is", done.String())
 
 	done = exhaust(t, explore.Exhaustive{Scenario: scenario})
 	assert.Equal(t, "all 12,870 schedules, complete (atomics are no interleaving points)", done.String())
-	assert.Equal(t, 15, done.Deepest)
+	assert.Equal(t, 15, done.Deepest) // the most decisions in one run
 
 	done = exhaust(t, explore.Exhaustive{Scenario: scenario, Reduce: true})
 	assert.Equal(t, "all 1 schedule that differ in what matters, complete (atomics are no "+

@@ -86,7 +86,7 @@ func TestLongScenariosHaveDifferentShortNames(t *testing.T) {
 		path, err := f.Write(folder)
 		require.NoError(t, err)
 		names[path] = true
-		assert.Less(t, len(filepath.Base(path)), 160, "others add an ending")
+		assert.Less(t, len(filepath.Base(path)), 160, "the name must leave room for a suffix")
 		back, err := explore.ReadFile(path)
 		require.NoError(t, err)
 		assert.Equal(t, f.Scenario, back.Scenario)

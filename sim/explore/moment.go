@@ -141,7 +141,7 @@ func timesOfSteps(o Outcome) []time.Duration {
 	times := []time.Duration{0}
 	for _, e := range o.Trace {
 		switch last := uint64(len(times) - 1); {
-		case e.ID == 0:
+		case e.ID == 0: // a log line, not an event
 			continue
 		case e.Step < last:
 			return nil

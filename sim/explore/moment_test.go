@@ -75,6 +75,7 @@ func TestAMomentHasSeveralStepsWhereTheSearchEndsEarly(t *testing.T) {
 	file, outcome := wentOff(t)
 	moments := explore.Moments{Runs: 40}.Decided(context.Background(), armed, file, outcome)
 	require.Len(t, moments, 1)
+	// This moment spans 40 steps from the time Since. Of is the number of continuations tried on each side.
 	require.Equal(t, explore.Moment{
 		Step: 40, At: 40 * time.Second, Steps: 40, Since: time.Second, Before: moments[0].Before, After: 20, Of: 20,
 	}, moments[0])
@@ -88,7 +89,7 @@ func TestMomentsAreNotSearchedBeyondTheirBound(t *testing.T) {
 	cancel()
 	assert.Empty(t, explore.Moments{}.Decided(ctx, armed, file, outcome))
 	outcome.Trace = append(outcome.Trace, trace.Event{ID: 1, Step: 1})
-	assert.Empty(t, explore.Moments{}.Decided(context.Background(), armed, file, outcome), "a second World")
+	assert.Empty(t, explore.Moments{}.Decided(context.Background(), armed, file, outcome), "a run with two Worlds")
 }
 
 func TestClosestPassingRunDivergesLast(t *testing.T) {
@@ -99,6 +100,7 @@ func TestClosestPassingRunDivergesLast(t *testing.T) {
 	closest, ok := shrunk.Closest(armed)
 	require.True(t, ok)
 	assert.Equal(t, "pick n1#0/gun 29", closest.Without)
+	// Flips has, for each choice, the result of the run without that choice.
 	delete(shrunk.Flips, "pick n1#0/gun 29")
 	closest, ok = shrunk.Closest(armed)
 	require.True(t, ok)

@@ -69,7 +69,7 @@ func TestAPassingReplayTriesABoundedNumberOfSimilarSchedules(t *testing.T) {
 	runs = 0
 	answer, err = explore.ReplayNearby(context.Background(), file, never, 1000)
 	require.NoError(t, err)
-	assert.Less(t, runs, 60, "there are only so many")
+	assert.Less(t, runs, 60, "the similar schedules run out before the limit")
 	assert.Equal(t, runs-1, answer.Tried)
 }
 
@@ -83,7 +83,7 @@ func TestAFailureOfASimilarScheduleCountsOnlyIfItRepeats(t *testing.T) {
 	}
 	answer, err := explore.ReplayNearby(context.Background(), file, fickle, 5)
 	require.NoError(t, err)
-	assert.Equal(t, explore.Gone, answer.Verdict, "whoever reads another verdict reads its failure")
+	assert.Equal(t, explore.Gone, answer.Verdict, "any other verdict would promise a failure")
 	assert.Equal(t, 5, answer.Tried)
 }
 
@@ -93,7 +93,7 @@ func TestAFailingReplayTriesNoSimilarSchedules(t *testing.T) {
 	require.NoError(t, err)
 	assert.Equal(t, explore.Identical, answer.Verdict)
 	assert.Zero(t, answer.Tried)
-	assert.Equal(t, uint64(40), answer.Asked)
+	assert.Equal(t, uint64(40), answer.Asked) // the number of choices in the run
 }
 
 func TestSearchNearALargeFailureIsBoundedInMemoryAndTime(t *testing.T) {
@@ -105,19 +105,20 @@ func TestSearchNearALargeFailureIsBoundedInMemoryAndTime(t *testing.T) {
 			file.Choices[fmt.Sprintf("pick node/task%d %d", stream, n)] = 1
 		}
 	}
-	holds := func(chooser choice.Chooser, _ bool) explore.Outcome { return explore.Outcome{} }
+	passes := func(chooser choice.Chooser, _ bool) explore.Outcome { return explore.Outcome{} }
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	var described []int
+	// Nearness limits the search among similar schedules.
 	answer, err := explore.Nearness{Runs: 5, Progress: func(tried int) { described = append(described, tried) }}.Replay(
-		t.Context(), file, holds)
+		t.Context(), file, passes)
 	runtime.ReadMemStats(&after)
 	require.NoError(t, err)
 	assert.Equal(t, explore.Gone, answer.Verdict)
 	assert.Equal(t, []int{0, 1, 2, 3, 4}, described)
-	assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(200<<20), "8,000 schedules of 20,000 choices take GB")
+	assert.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(200<<20), "schedules must be made one at a time")
 
-	answer, err = explore.Nearness{Runs: 1000, For: time.Nanosecond}.Replay(t.Context(), file, holds)
+	answer, err = explore.Nearness{Runs: 1000, For: time.Nanosecond}.Replay(t.Context(), file, passes)
 	require.NoError(t, err)
 	assert.Zero(t, answer.Tried)
 }

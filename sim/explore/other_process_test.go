@@ -39,8 +39,9 @@ func TestOtherRuntimeChangesGOMAXPROCS(t *testing.T) {
 	}
 }
 
-// The test starts its own binary again. In that second process, the same test serves the request to repeat the runs.
-// The "salted" scenario depends on GOMAXPROCS, which differs between the two processes.
+// The test starts its own binary again. In that second process, the same test serves the request to repeat the runs. A
+// toy is a scenario that throws dice. The "salted" scenario also depends on GOMAXPROCS, which differs between the two
+// processes. explore.Elsewhere compares the traces of both processes.
 func TestARerunInAnotherProcessDetectsDependenceOnGOMAXPROCS(t *testing.T) {
 	request, isOther, err := explore.RerunRequested()
 	require.NoError(t, err)
@@ -65,7 +66,7 @@ func TestARerunInAnotherProcessDetectsDependenceOnGOMAXPROCS(t *testing.T) {
 	d := compare("salted")
 	require.NotNil(t, d)
 	require.EqualValues(t, 7, d.Seed)
-	require.Equal(t, 2, d.Event, "the salt follows two dice")
+	require.Equal(t, 2, d.Event, "the first difference is the salt, after the events of two dice")
 	require.Contains(t, d.FirstEvent, fmt.Sprint("salt ", runtime.GOMAXPROCS(0)))
 
 	request = explore.RerunRequest{Scenario: "plain", Strategy: random.Name, Seeds: seeds}

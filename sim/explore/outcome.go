@@ -31,7 +31,7 @@ type Outcome struct {
 	Random   bool      // a node has called Env.Rand; false after a failure
 	SharedAt string    // the line at which test code first shared memory unsynchronized; empty after a failure
 
-	Unreached  []string    // calls of After and Inject that were never due; empty after a failure
+	Unreached  []string    // calls of sim.World.After and Inject that were never due; empty after a failure
 	SiteFaults []Branch    // faults at single lines of code: Asked if possible there, Taken if injected
 	Eventually []Eventual  // conditions that must eventually become true, in the order of their first check
 	Watermarks []Watermark // by name
@@ -39,7 +39,7 @@ type Outcome struct {
 	Trace   []trace.Event  // includes log lines
 	Choices []trace.Choice // the non-default choices, as text, in the order asked
 	Sites   []trace.Site   // where tasks waited and acted, in order; only if the trace was kept
-	Judged  []Judged       // in the order judged
+	Judged  []Judged       // the histories that were checked for linearizability, in that order
 }
 
 func (o Outcome) blocked() bool { return o.Failure != nil && o.Failure.Blocked }

@@ -105,7 +105,7 @@ var operations = []func(s *shared, env core.Env, me, at int){
 }
 
 // drawn returns the Body that runs a generated program, in which each task is a list of indexes into operations. It
-// adds the final state, even the state of a deadlock, to ends.
+// adds the final state, even the state of a deadlock, to ends. spare has memory that the runs reuse.
 func drawn(program [][]int, spare *sim.Spare, ends map[string]bool) Body {
 	return func(chooser choice.Chooser, _ bool) Outcome {
 		w := sim.NewWorld(sim.Config{Chooser: chooser, Stalls: sim.Quiet(), Spare: spare})
@@ -131,9 +131,9 @@ func drawn(program [][]int, spare *sim.Spare, ends map[string]bool) Body {
 	}
 }
 
-// bothWays runs a program under a plain and under a reduced search, and requires that both reach the same final
+// compareSearches runs a program under a plain and under a reduced search, and requires that both reach the same final
 // states. It returns the number of runs of each, or zeros if there were too many.
-func bothWays(t require.TestingT, program [][]int, spare *sim.Spare) (plain, reduced int) {
+func compareSearches(t require.TestingT, program [][]int, spare *sim.Spare) (plain, reduced int) {
 	ends, runs := [2]map[string]bool{{}, {}}, [2]int{}
 	for i, reduce := range []bool{false, true} {
 		done, err := Exhaustive{
@@ -160,7 +160,7 @@ func TestReducedSearchReachesTheSameFinalStates(t *testing.T) {
 		// Few kinds per program, so that they interact.
 		kinds := rapid.SliceOfN(rapid.IntRange(0, len(operations)-1), 1, 3).Draw(t, "kinds")
 		list := rapid.SliceOfN(rapid.SampledFrom(kinds), 2, 4)
-		p, r := bothWays(t, rapid.SliceOfN(list, 2, 3).Draw(t, "program"), spare)
+		p, r := compareSearches(t, rapid.SliceOfN(list, 2, 3).Draw(t, "program"), spare)
 		plain, reduced = plain+p, reduced+r
 	})
 	require.Less(t, reduced, plain/2)
@@ -170,11 +170,12 @@ func TestReducedSearchReachesTheSameFinalStates(t *testing.T) {
 func TestReductionKnowsWhichOperationsMeet(t *testing.T) {
 	spare := new(sim.Spare)
 	defer spare.Close()
+	// need.Of returns 7 in quick test runs, which so try only every seventh combination, and otherwise 1.
 	idle, step := len(operations)-1, need.Of(7, 1)
 	for a := range operations {
 		for b := range operations {
 			for c := (a + b) % step; c < len(operations); c += step {
-				bothWays(t, [][]int{{idle, a, idle}, {idle, b, c}}, spare)
+				compareSearches(t, [][]int{{idle, a, idle}, {idle, b, c}}, spare)
 			}
 		}
 	}

@@ -49,6 +49,7 @@ func TestAFailureIsGoneOnlyIfTheRunHasItsSettings(t *testing.T) {
 func TestAFailureFromAnEarlierSimulatedMachineIsNotReportedAsGone(t *testing.T) {
 	file := recorded(t)
 	fixed := func(c choice.Chooser, keep bool) explore.Outcome {
+		// A toy is a test program that throws dice. With a fourth die, it no longer has the recorded failure.
 		outcome := toy{dice: 4, faces: 6}.body(c, keep)
 		outcome.Config = append(outcome.Config, explore.Setting{Name: "guest model", Value: "2"})
 		return outcome

@@ -33,6 +33,7 @@ func TestReplayUnderTheSameCodeIsIdentical(t *testing.T) {
 
 func TestReplayRecognizesTheSameFailureWithAnotherTrace(t *testing.T) {
 	f := recorded(t)
+	// The salt changes the trace without any recorded choice.
 	answer := replay(t, f, toy{dice: 3, faces: 6, salt: func() int { return 1 }})
 	assert.Equal(t, explore.SameFailure, answer.Verdict)
 }
@@ -44,6 +45,7 @@ func TestReplayNamesChoicesThatWereNeverAsked(t *testing.T) {
 	assert.Equal(t, []string{"fault die2 0"}, answer.NeverAsked)
 	assert.Equal(t, "replayed: same failure, other trace\n"+
 		"  1 of 3 recorded choices were never asked:\n    fault die2 0", answer.Explain(f))
+	// Told describes the recorded choices in words.
 	f.Told = map[string]string{"fault die2 0": "+2s the third die shows 3"}
 	assert.Contains(t, answer.Explain(f), "\n    fault die2 0: +2s the third die shows 3")
 }

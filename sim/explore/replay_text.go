@@ -5,7 +5,9 @@ import (
 	"strings"
 )
 
-// Explain describes the result of a replay to a person who has just replayed f.
+// Explain describes the result of a replay to a person who has just replayed f. The verdict Nearby means that only a
+// similar schedule has failed. Followed reports whether the replay has kept to the file's choices, settings and
+// platform.
 func (a Answer) Explain(f File) string {
 	var b strings.Builder
 	b.WriteString("replayed: " + a.Summary())
@@ -56,7 +58,7 @@ func (a Answer) Summary() string {
 // maxListed is the number of choices or settings that Explain names.
 const maxListed = 10
 
-// writeKeys writes the keys of choices, with their descriptions if the file has them.
+// writeKeys writes the keys of choices, with their descriptions if the file has them in f.Told.
 func writeKeys(b *strings.Builder, keys []string, f File, what string) {
 	if len(keys) == 0 {
 		return

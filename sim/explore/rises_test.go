@@ -7,7 +7,8 @@ import (
 )
 
 // A continuation replays a failing run up to a step, and draws the remaining choices anew. A step after which many more
-// continuations fail is a moment that decides the failure.
+// continuations fail is a moment that decides the failure. In a Moment, Before and After count the failing
+// continuations around its step, out of Of, and Steps is the length of a gradual rise.
 func TestRisesFindsTheStepsWhereTheFailureRateJumps(t *testing.T) {
 	for name, c := range map[string]struct {
 		failing []int // failing continuations out of 20, after each step; -1: no time was left to measure it

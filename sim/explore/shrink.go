@@ -160,7 +160,7 @@ func conclude(original File, minimum shrink.Minimum, body Body) (Shrunk, error) 
 	}
 	file := NewFile(original.Scenario, original.Strategy, original.Seed, outcome, recorder.Answers())
 	file.ShrunkFrom = max(original.ShrunkFrom, len(original.Choices))
-	file.Told = choiceTexts(outcome, file.Choices)
+	file.Told = choiceTexts(outcome, file.Choices) // a description of each choice, for readers of the file
 	answer, err := Replay(file, body)
 	if err == nil && answer.Verdict != Identical {
 		err = fmt.Errorf("its file replayed as: %s", answer.Verdict)

@@ -17,7 +17,7 @@ import (
 // are near the failure.
 func coincidence(stepped bool) explore.Body {
 	return func(chooser choice.Chooser, _ bool) explore.Outcome {
-		follower, follows := chooser.(choice.Follower)
+		follower, follows := chooser.(choice.Follower) // a chooser that tracks the end of each step
 		o, stream, delays := explore.Outcome{Steps: 390}, choice.NewStream(choice.Delay, "a>b"), 0
 		for step := range uint64(390) {
 			answer := stream.Ask(chooser, 100, nil)
@@ -48,5 +48,5 @@ func TestShrinkingTriesRunsWithDefaultChoicesUntilNearTheFailure(t *testing.T) {
 		return s
 	}
 	assert.LessOrEqual(t, len(shrunk(true).File.Choices), 4)
-	assert.Greater(t, len(shrunk(false).File.Choices), 20, "without steps there is no late")
+	assert.Greater(t, len(shrunk(false).File.Choices), 20, "without steps, shrinking cannot find the late choices")
 }

@@ -43,7 +43,7 @@ func (p planted) body(chooser choice.Chooser, _ bool) explore.Outcome {
 			key := choice.Choice{Kind: s.Kind(), Stream: s, N: n}.Key()
 			answer := s.Ask(chooser, 1000, nil)
 			o.Hash = choice.Mix(o.Hash, uint64(answer)+choice.HashString(0, key))
-			if need, question := p.needs[key]; question && answer >= need {
+			if need, isNeeded := p.needs[key]; isNeeded && answer >= need {
 				met++
 			}
 		}
@@ -58,16 +58,16 @@ func (p planted) body(chooser choice.Chooser, _ bool) explore.Outcome {
 
 // failing returns the failure file of a run in which every choice has the largest answer.
 func (p planted) failing(t require.TestingT) explore.File {
-	recorder := choice.NewRecorder(loudest{})
+	recorder := choice.NewRecorder(largestAnswer{})
 	outcome := p.body(recorder, true)
 	require.NotNil(t, outcome.Failure)
 	return explore.NewFile("planted", "random", 9, outcome, recorder.Answers())
 }
 
-// loudest is a chooser that always picks the largest answer.
-type loudest struct{}
+// largestAnswer is a chooser that always picks the largest answer.
+type largestAnswer struct{}
 
-func (loudest) Choose(c choice.Choice) int { return c.Alternatives - 1 }
+func (largestAnswer) Choose(c choice.Choice) int { return c.Alternatives - 1 }
 
 func TestShrinkingLeavesWhatIsNeededAndNothingElse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -94,7 +94,7 @@ func TestShrinkingLeavesWhatIsNeededAndNothingElse(t *testing.T) {
 				require.Equal(t, "nothing is met", flip.Key)
 			}
 		}
-		require.Equal(t, shrunk[0], shrunk[1], "whatever runs at once")
+		require.Equal(t, shrunk[0], shrunk[1], "the result does not depend on Parallel")
 		require.Equal(t, len(file.Choices), shrunk[0].Before)
 		require.Equal(t, file.Seed, shrunk[0].File.Seed)
 	})
@@ -129,7 +129,7 @@ func TestShrinkingOfALargeFailureTakesFewRuns(t *testing.T) {
 func TestShrinkingOfRunsInAnotherProcess(t *testing.T) {
 	needs := explore.Choices{"stall g3 7": 1, "stall g5 2": 2}
 	body := func(chooser choice.Chooser, _ bool) explore.Outcome {
-		schedule, answered, ok := choice.ScheduleOf(chooser)
+		schedule, reportAnswer, ok := choice.ScheduleOf(chooser)
 		if !ok {
 			return explore.Outcome{Unknown: []string{"no schedule"}}
 		}
@@ -143,7 +143,7 @@ func TestShrinkingOfRunsInAnotherProcess(t *testing.T) {
 				if answer == 0 {
 					continue
 				}
-				answered(c, answer)
+				reportAnswer(c, answer)
 				o.Hash = choice.Mix(o.Hash, choice.HashString(uint64(answer), c.Key()))
 				if needs[c.Key()] == answer {
 					met++
@@ -181,7 +181,7 @@ func TestShrinkingStopsAtItsLimitWithTheSmallestFailureSoFar(t *testing.T) {
 		shrunk, err := explore.Shrinking{Runs: bound, Parallel: 1}.Shrink(context.Background(), p.body, file)
 		require.NoError(t, err)
 		assert.LessOrEqual(t, shrunk.Runs, bound)
-		assert.LessOrEqual(t, runs, bound+2, "two more: what is left is recorded, and replayed")
+		assert.LessOrEqual(t, runs, bound+2, "two extra runs record and replay the result")
 		assert.LessOrEqual(t, len(shrunk.File.Choices), sizes[len(sizes)-1])
 		assert.Equal(t, bound == 500, shrunk.Complete())
 		sizes = append(sizes, len(shrunk.File.Choices))
@@ -198,7 +198,7 @@ func TestShrinkingEndsWhenItsTimeIsOver(t *testing.T) {
 	shrunk, err := explore.Shrinking{Now: func() time.Time { return now }, Parallel: 1}.
 		Shrink(context.Background(), p.body, file)
 	require.NoError(t, err)
-	assert.Equal(t, 10, shrunk.Runs, "10 s, a second each")
+	assert.Equal(t, 10, shrunk.Runs, "the default limit is 10 s, and each run takes 1 s")
 }
 
 func TestInterruptedShrinkingKeepsTheBestSoFar(t *testing.T) {

@@ -17,10 +17,10 @@ import (
 // nextReduced implements Next for a search that skips equivalent orders. It returns the index of the ready task that
 // runs next. touched has what was accessed since the previous call.
 func (t *tree) nextReduced(ready []choice.Ready, touched choice.Touched) int {
-	if t.redundant {
+	if t.redundant { // this run only repeats an order that is equivalent to an earlier one
 		return 0
 	}
-	if t.latest >= 0 {
+	if t.latest >= 0 { // the index of the decision whose step has just run
 		d := &t.path[t.latest]
 		d.steps[d.taken].touched = touched
 		t.latest = -1

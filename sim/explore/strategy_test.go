@@ -39,7 +39,7 @@ func findBug(t *testing.T, base uint64, seeds, parallel int) explore.Found {
 	r := campaign(t, explore.Campaign{
 		Scenarios: []explore.Scenario{plainWorld("twice", twice)}, Base: base, Seeds: seeds, Parallel: parallel,
 	})[0]
-	require.Nil(t, r.Diverged)
+	require.Nil(t, r.Diverged) // two runs of one seed never differ
 	require.Len(t, r.Found, 1)
 	require.Nil(t, r.Found[0].Diverged)
 	return r.Found[0]
@@ -48,8 +48,8 @@ func findBug(t *testing.T, base uint64, seeds, parallel int) explore.Found {
 func TestASeedDeterminesTheOrderOfTasks(t *testing.T) {
 	first := findBug(t, 5, 5000, 1)
 	assert.Equal(t, "random", first.File.Strategy)
-	assert.Equal(t, first.File, findBug(t, 5, 5000, 4).File, "however many runs at once")
-	assert.Equal(t, first.File, findBug(t, first.Seed, 1, 1).File, "a failing seed is a base that fails at once")
+	assert.Equal(t, first.File, findBug(t, 5, 5000, 4).File, "parallel runs must find the same failure")
+	assert.Equal(t, first.File, findBug(t, first.Seed, 1, 1).File, "a search from the failing seed fails at once")
 }
 
 func TestAFailureFileReplaysWhateverItsStrategy(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 // tree visits all schedules of a program, depth first. As a chooser it follows one path; advance moves to the
 // next. Choices that do not concern the order of tasks get the default answer.
 type tree struct {
-	raceModeChooser
+	raceModeChooser // makes the choices that do not concern the order of tasks
 
 	path     []decision // the decisions of the current run; deeper decisions are not known yet
 	depth    int        // number of decisions of path that this run has made

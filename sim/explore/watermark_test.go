@@ -23,6 +23,7 @@ func TestWatermarkIsTheHighestOfAllRunsAndItsEarliestSeed(t *testing.T) {
 		}
 	}
 	for _, parallel := range []int{1, 8} {
+		// With Collect, a campaign continues after a failure.
 		r := campaign(t, explore.Campaign{
 			Scenarios: []explore.Scenario{scenario}, Base: 3, Seeds: 100, Parallel: parallel, Collect: true,
 		})[0]

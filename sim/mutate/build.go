@@ -85,7 +85,8 @@ type process struct {
 	failed bool
 }
 
-// execute runs a test binary in a folder.
+// execute runs a test binary in a folder. A binary may contain several mutants, and binary.active names the mutant to
+// enable.
 func (r *runner) execute(ctx context.Context, binary program, folder string, args ...string) (process, error) {
 	var output bytes.Buffer
 	ended, err := processgroup.Test{

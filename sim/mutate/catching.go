@@ -161,7 +161,7 @@ func (s seedSearch) run(ctx context.Context, seed uint64) (at int, other string,
 		}
 		tried += line.FailedAt
 		if m.isCaughtBy(line.Key) {
-			if line.Shrinking.Before > 0 {
+			if line.Shrinking.Before > 0 { // the failure was shrunk; Before is its number of non-default choices
 				s.result.Shrunk = append(s.result.Shrunk, line.Shrinking)
 			}
 			return tried, "", nil

@@ -23,6 +23,7 @@ func TestEachMutantGetsItsVerdict(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, mutants)
 
+	// Each mutant is searched from each of Bases seeds.
 	config := Config{Root: toy, Package: "./bank", Bases: 5, Schedules: 200, Timeout: 3 * time.Second}
 	results, err := Run(t.Context(), config, mutants)
 	require.NoError(t, err)
@@ -33,6 +34,7 @@ func TestEachMutantGetsItsVerdict(t *testing.T) {
 		verdicts[r.Mutant.ID] = r.Verdict
 		byID[r.Mutant.ID] = r
 	}
+	// Blunt means that the first schedule always catches the mutant, and Unsound that the check also fails without it.
 	require.Equal(t, map[string]Verdict{
 		"caught": Caught, "imports": Caught, "tested": Caught, "hangs-as-said": Caught,
 		"blunt": Blunt, "survives": Survived, "untested": Survived,

@@ -101,6 +101,7 @@ func TestMalformedScorePageIsRefused(t *testing.T) {
 func TestEachStrategyHasAScoreAndTheFirstGivesTheVerdict(t *testing.T) {
 	need.Compiler(t)
 	mutants := mutantsNamed(t, "caught")
+	// Bases is the number of searches for each mutant, each from its own base seed.
 	config := Config{
 		Root: toy, Package: "./bank", Bases: 6, Schedules: 200, Strategies: []string{"random", "pct"},
 	}
@@ -203,7 +204,7 @@ func TestAMutantThatDoesBadlyOnFewBaseSeedsIsMeasuredOnMore(t *testing.T) {
 	full, err := Run(t.Context(), config, mutants)
 	require.NoError(t, err)
 	median := full[0].first().Median()
-	require.Greater(t, median, slowerFactor, "or it cannot be much slower than anything")
+	require.Greater(t, median, slowerFactor, "the median must be high enough to count as slower than 1")
 	config.Bases = QuickBases
 	quick, err := Run(t.Context(), config, mutants[:1])
 	require.NoError(t, err)

@@ -42,6 +42,8 @@ func compareHardestFirst(a, b Result) int {
 }
 
 func writeIntroduction(b *strings.Builder, measured []Result, command string) {
+	// A base is the seed of one independent search. For each base, KilledAt has the number of the first schedule that
+	// has found the mutant.
 	bases, bound, firstStrategy := 0, 0, ""
 	for _, r := range measured {
 		bases, bound = max(bases, len(r.first().KilledAt)), max(bound, r.first().Schedules)
@@ -71,7 +73,8 @@ same, but scenarios differ: schedules of two rows are not the same time.
 `, command, bases, thousands(bound), schedulesText(0, bound), firstStrategy, firstColumn, bases)
 }
 
-// firstColumn is the column with the results of the first base seeds. It follows the columns of the strategies.
+// firstColumn is the column with the results of the first base seeds, which a quick run repeats. It follows the columns
+// of the strategies.
 var firstColumn = fmt.Sprintf("first %d", QuickBases)
 
 func writeMeasured(b *strings.Builder, measured []Result) {

@@ -38,6 +38,7 @@ func last(q *queue) int { return 1 }
 	})
 	require.NoError(t, err)
 	require.Len(t, c.mutants, 2, "the others are built on their own")
+	// The last argument of combined says whether the compiler's messages are to name the mutant.
 	text, err := c.files["a.go"].combined("a.go", c.mutants, false)
 	require.NoError(t, err)
 	require.Equal(t, `package a; import mutantOS "os"

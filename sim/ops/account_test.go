@@ -70,6 +70,7 @@ func TestEveryEndOfARunIsCounted(t *testing.T) {
 			if way.aside == account.TimedOut {
 				need.Long(t)
 			}
+			// The program "Do;Do" has two goroutines, each of which calls Do.
 			work := program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute}
 			found, total, _, err := c.searchFor(t.Context(), work)
 			require.NoError(t, err)

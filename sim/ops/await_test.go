@@ -19,10 +19,11 @@ func TestACallThatReturnsLateSharesNothingWithLaterCalls(t *testing.T) {
 		c := newChecker(t, func() chan *int { return items }, []any{take})
 		require.NoError(t, c.validate("", 0))
 		r := c.newRun(program.Program{Before: []program.Call{{Operation: "Take"}}})
-		all := &caller{run: r, subject: reflect.ValueOf(items)}
-		r.await(all, 0)
+		// A caller makes calls, and owns the values that they return.
+		taker := &caller{run: r, subject: reflect.ValueOf(items)}
+		r.await(taker, 0)
 		items <- new(int)
 		synctest.Wait()
-		require.Empty(t, all.owned)
+		require.Empty(t, taker.owned)
 	})
 }

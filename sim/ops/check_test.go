@@ -88,7 +88,7 @@ func TestCrashOfAnotherGoroutineIsFound(t *testing.T) {
 	require.Equal(t, program.Crash, found.Kind)
 	require.Contains(t, text, "panic: send on closed channel\n")
 	require.Contains(t, text, "sendAfterClose).Put.func1()")
-	require.Contains(t, text, "synctest bubble", "it is the crash in virtual time: in real time, it may not come again")
+	require.Contains(t, text, "synctest bubble", "the report must show the crash in virtual time, which always repeats")
 	requireShort(t, found.Program, "Put", "Close")
 }
 
@@ -181,6 +181,8 @@ func TestABlockedCallMayBeOvertakenByLaterCalls(t *testing.T) {
 	c := newChecker(t, func() *signalled { return &signalled{c: sync.NewCond(&sync.Mutex{})} },
 		[]any{(*signalled).Put, (*signalled).Get})
 	require.NoError(t, c.validate("", 0))
+	// In the text of a program, ";" separates goroutines and "," separates the calls of one goroutine. The calls in
+	// "before:" precede the goroutines, and the calls in "after:" follow them.
 	p, err := program.Parse("before:Get;Put,Get")
 	require.NoError(t, err)
 	_, ok := c.specify(p)
@@ -220,6 +222,8 @@ func TestStatesAreComparedOnlyAfterAPossibleOrder(t *testing.T) {
 		}
 		return all
 	}
+	// The specification has the outcomes of two sequential orders. anyOrder says that results depend on more than the
+	// order of the calls.
 	s := &specification{c: c, p: p, orders: p.Orders(), anyOrder: true, extended: true, runs: []sequentialRun{
 		{outcome{results: results("1", "new", "new")}, []int{0, 1}},
 		{outcome{results: results("1", "old", "new")}, []int{1, 0}},
@@ -275,7 +279,7 @@ func TestTypesWithEarlierGoroutinesRunInRealTime(t *testing.T) {
 			return
 		}
 	}
-	t.Error("no search has played the type in real time")
+	t.Error("no search has run the type in real time")
 }
 
 // bucket gets a token each second. Wait reserves a token, and returns when that token is due.
@@ -384,6 +388,7 @@ func TestMistakesInCallsOfCheckAreNamed(t *testing.T) {
 func TestProgramsHaveConcurrentRunsHoweverShortTheirTimeIs(t *testing.T) {
 	c := newChecker(t, func() *lostUpdate { return &lostUpdate{} }, []any{(*lostUpdate).Add})
 	require.NoError(t, c.validate("", 0))
+	// Each is the time for one program, here 1 ns.
 	found, _ := c.play(program.Work{Programs: []string{"Add;Add"}, Each: 1})
 	require.NotNil(t, found)
 }
@@ -392,6 +397,7 @@ func TestProgramsHaveConcurrentRunsHoweverShortTheirTimeIs(t *testing.T) {
 func TestCallsThatAlwaysPanicAreNamed(t *testing.T) {
 	c := newChecker(t, func() *correct { return nil }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
+	// minMisused programs must all panic before the test is reported as misusing the type.
 	_, done := c.play(program.Work{Count: minMisused})
 	require.Zero(t, done.Runs)
 	require.Contains(t, done.Misuse, " panics: runtime error: invalid memory address")
@@ -421,6 +427,7 @@ func TestArgTakesPrecedenceOverTheValueUnderTest(t *testing.T) {
 func TestARepeatedProgramThatPassesEndsInTime(t *testing.T) {
 	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
+	// Repeats marks the program as known to fail, and For is the total time.
 	found, done := c.play(program.Work{Programs: []string{"Add;Add"}, Repeats: true, For: 50 * time.Millisecond})
 	require.Nil(t, found)
 	require.Positive(t, done.Runs)

@@ -22,6 +22,7 @@ func TestACallThatAlsoBlocksSequentiallyBeforeADeadlineIsNoHang(t *testing.T) {
 	require.NoError(t, c.validate("", 0))
 	p, err := program.Parse("before:Limit.0.3;Write,Write;Read")
 	require.NoError(t, err)
+	// s has the outcomes of the sequential orders, and s.judge compares a concurrent run with them.
 	s, ok := c.specify(p)
 	require.True(t, ok)
 	o := c.concurrent(p)

@@ -14,6 +14,7 @@ import (
 const uncomparedRemedy = "add an ops.End operation that returns what matters as a number or a string"
 
 // noteUncompared records what was not checked in a run that has passed although its results were compared only in part.
+// A specification has the results of sequential runs of one generated program, s.p; s.c is its checker.
 func (s *specification) noteUncompared(run outcome) {
 	c := s.c
 	if c.anyResult || c.realTime {
@@ -22,7 +23,7 @@ func (s *specification) noteUncompared(run outcome) {
 	if s.anyOrder {
 		c.runs.AddGap("concurrent results that may depend on goroutines or time", uncomparedRemedy)
 	}
-	if run.waited && !run.has(running) {
+	if run.waited && !run.has(running) { // A call has outlasted Patience, but has returned in the end.
 		c.runs.AddGap("the results of runs in which a call outlasts ops.Patience", "raise it if that call is only slow")
 	}
 	for _, key := range run.clipped {

@@ -66,6 +66,8 @@ func (g *generator) random(limit int) (p program.Program) {
 			if total == limit {
 				break
 			}
+			// A first operation is only called before the goroutines start, and no call of its goroutine follows a last
+			// operation.
 			call, o, ok := g.call(func(o Operation) bool { return !o.first && !o.end })
 			if !ok {
 				break
@@ -77,7 +79,7 @@ func (g *generator) random(limit int) (p program.Program) {
 			}
 		}
 		if len(calls) > 0 {
-			p.Beside = append(p.Beside, calls)
+			p.Beside = append(p.Beside, calls) // Beside has the calls of each concurrent goroutine.
 		}
 	}
 	if g.rand.IntN(10*g.rarity) == 0 {
@@ -146,7 +148,7 @@ func (g *generator) with(o Operation) program.Call {
 	for _, t := range g.c.parameters(o) {
 		choice := 0
 		switch {
-		case g.c.isSubject(o, t):
+		case g.c.isSubject(o, t): // The parameter gets the value under test.
 		case needsKey && t != contextType && t != durationType && t.Kind() != reflect.Func:
 			needsKey = false
 		default:

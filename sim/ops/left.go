@@ -68,14 +68,15 @@ func surplus(left, others []program.Goroutine) (more []program.Goroutine) {
 
 // mayHaveLeaked reports whether a run has closed the value under test, and has left more goroutines alive than the
 // sequential runs. It is only a cheap filter before the method leaks, because the counts include goroutines that
-// earlier runs have left.
+// earlier runs have left. s has the sequential runs of a generated program, s.p, and s.c is its checker.
 func (s *specification) mayHaveLeaked(o outcome) bool {
 	return !s.c.mayLeak && o.left > s.left &&
 		slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
 }
 
 // leaks reports whether a run has left goroutines that no sequential order leaves, and sets s.stuck to them. It reruns
-// the orders now, so that their goroutines have had no more time to end than the goroutines of the run.
+// the orders now, so that their goroutines have had no more time to end than the goroutines of the run. In the mode
+// atRest, a call's background work finishes before the next call.
 func (s *specification) leaks(o outcome) bool {
 	var orders []*run
 	for _, order := range s.orders {
@@ -161,7 +162,7 @@ func (o outcome) waitingOperations() (keys []string) {
 }
 
 // mayWaitForTurn reports whether a call may exceed Patience only because it waits behind other calls: the program has a
-// call that takes long, or many calls that may take time.
+// call that takes long, or many calls that may take time. Crowd reports whether many goroutines make the same call.
 func (s *specification) mayWaitForTurn() bool {
 	limit := longWait
 	if slices.ContainsFunc(s.p.Before, func(c program.Call) bool { return c.Repeat > 1 }) {

@@ -20,7 +20,7 @@ func TestAGoroutineThatSequentialRunsAlsoLeaveIsNoLeak(t *testing.T) {
 	require.True(t, ok)
 	s.left = 0
 	o := c.concurrent(p)
-	require.Empty(t, s.judge(o), "each order leaves one")
+	require.Empty(t, s.judge(o), "each sequential order also leaves a goroutine behind")
 	left := c.takeCensus().of(o.run)
 	require.Len(t, left, 1)
 	require.Regexp(t, `^the goroutine that ops.\(\*starter\).Start has started at left_test.go:\d+ `, left[0].Name())

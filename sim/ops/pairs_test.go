@@ -30,6 +30,7 @@ func TestBesideAimsHalfOfTheProgramsAtItsPairs(t *testing.T) {
 	}
 }
 
+// A Finally operation, such as Close, is called at the end of each program that has not called it before.
 func TestEveryProgramCallsAFinallyOperationOnce(t *testing.T) {
 	c := newChecker(t, func() *sync.Map { return &sync.Map{} },
 		[]any{(*sync.Map).Load, (*sync.Map).Store, Finally((*sync.Map).Clear), Beside("Store", "Load")})

@@ -91,10 +91,10 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 			break
 		}
 		done.Programs++
-		if len(p.Beside) == 0 {
+		if len(p.Beside) == 0 { // Beside has the concurrent calls.
 			continue
 		}
-		if w.Specify {
+		if w.Specify { // The parent process wants only the sequential results.
 			c.specifyPlain(p, func(s program.Specification) { out.Report(program.SpecifiedWord, s) })
 			break
 		}
@@ -102,6 +102,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 			Test: c.t.Name(), Program: p.String(), Calls: c.describeAll(p, nil),
 		})
 		this := w
+		// w.For limits the time of all programs, and w.Each the time of one program.
 		if left := w.For - time.Since(started); w.For > 0 && (w.Each == 0 || left < w.Each) {
 			this.Each = max(left, 1)
 		}
@@ -110,6 +111,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 		if !w.Seeded { // Report now, because the next program may crash the process.
 			out.Report(program.AccountWord, c.runs)
 		}
+		// If w.Only is set, findings of other kinds are ignored.
 		if found != nil && (w.Only == "" || found.Kind == w.Only) {
 			out.Report(program.FindingWord, found)
 			out.Report(program.DoneWord, done.reported(w))
@@ -166,7 +168,7 @@ func (c *checker) playProgram(
 			!c.spoiled && !c.refused && !c.isSurveyOver()
 	}
 	var first []outcome
-	if c.survey != nil && c.anyResult {
+	if c.survey != nil && c.anyResult { // c.survey is set if windtunnel has generated the test.
 		first, runs = c.screen(p, w.Runs)
 		if first == nil {
 			return nil, runs

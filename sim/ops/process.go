@@ -130,7 +130,7 @@ func readPlayed(output []byte, ended error) (played, error) {
 	switch {
 	case err != nil:
 		return p, err
-	case p.Refused:
+	case p.Refused: // The constructor, the first argument of Check, has ended the test.
 		return p, fmt.Errorf("the first argument makes no value:\n%s", clip(string(rest), 4000))
 	case p.FailedTest:
 		return p, fmt.Errorf("the test fails during these calls:\n%s%s", last.Calls, clip(string(rest), 4000))

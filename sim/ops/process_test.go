@@ -19,6 +19,8 @@ func TestReportsDuringACrashDoNotHideItsMessage(t *testing.T) {
 		var output bytes.Buffer
 		out := program.Reporter{Out: &output}
 		output.WriteString("panic: logged by the type\n")
+		// BeginsWord, ConcurrentWord and DoneWord are the keywords of the child's progress reports. A program is a
+		// generated set of concurrent calls.
 		out.Report(program.BeginsWord, program.Begun{Program: "Get;Get"})
 		out.Report(program.ConcurrentWord, true)
 		for i, text := range writes {

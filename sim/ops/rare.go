@@ -16,7 +16,9 @@ const (
 	maxRareTime = 2 * time.Second // real time; under `windtunnel test`, a stepBudget applies instead
 )
 
-// isRareResult reports whether a finding needs no concurrency, because an operation has a rare random result.
+// isRareResult reports whether a finding needs no concurrency, because an operation has a rare random result. s.c is
+// the checker of the test, and s.p the generated program, whose field Beside has the calls of each concurrent
+// goroutine. Under the seeded scheduler, only a control run for a wrong result (rareControl) makes this check.
 func (s *specification) isRareResult(kind program.Kind, o outcome) bool {
 	if kind != program.WrongResult || s.c.seeded && !s.c.rareControl || s.c.budget.spent {
 		return false
@@ -24,6 +26,7 @@ func (s *specification) isRareResult(kind program.Kind, o outcome) bool {
 	// A run with one goroutine is itself sequential. A finding that is being shrunk has already passed this check.
 	isRare := len(s.p.Beside) == 1 || !s.c.reducing && s.explainsByRareResult(o)
 	if isRare && s.c.seeded {
+		// Tell the host that the test has a rare random result.
 		records.Random.Send(s.c.t.Name(), "")
 		s.c.spoiled = true // A later finding of this process could not be replayed without these extra runs.
 	}

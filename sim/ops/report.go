@@ -20,6 +20,7 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 		}
 		return text + strings.Join(names, "")
 	}
+	// waits reports whether every call that never returned in o also never returned in the sequential run r.
 	waits := func(r sequentialRun) bool { return r.covers(o, running) }
 	// This is a finding only for an operation marked with Returns.
 	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) {
@@ -36,7 +37,7 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 func (c *checker) describeAll(p program.Program, results []result) string {
 	var b strings.Builder
 	c.describeCalls(&b, "first", p.Before, &results)
-	for i, calls := range p.Beside {
+	for i, calls := range p.Beside { // Beside has the concurrent calls, one list for each goroutine
 		if p.Crowd() {
 			c.describeCrowd(&b, p, results)
 			results = results[min(len(p.Beside), len(results)):]

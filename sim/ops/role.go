@@ -7,9 +7,9 @@ import "github.com/windtunnel/windtunnel/internal/abi/program"
 // command leaves the frames of this package out of the key of a failure.
 func startAs(r program.Role, f func()) {
 	switch r {
-	case program.First:
+	case program.First: // makes a call before the concurrent goroutines start
 		first(f)
-	case program.Then:
+	case program.Then: // makes a call after they have returned
 		then(f)
 	case "goroutine 1":
 		goroutine1(f)

@@ -9,8 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/program"
 )
 
-// A role says which calls of a generated program a goroutine makes. startAs starts the goroutine in a function that is
-// named after the role, so that a stack trace shows the role.
+// A role says which calls of a generated program a goroutine makes: the calls before the concurrent ones (First), after
+// them (Then), or one list of concurrent calls (RoleOf). startAs starts the goroutine in a function that is named after
+// the role, so that a stack trace shows the role.
 func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
 	p, err := program.Parse("A;B;C")
 	require.NoError(t, err)
@@ -30,7 +31,7 @@ func TestGoroutinesHaveTheNamesOfTheirRoles(t *testing.T) {
 			running <- function
 		})
 		function := <-running
-		require.Contains(t, function, "/sim/ops.", "released commands must know it as a frame of the library")
+		require.Contains(t, function, "/sim/ops.", "released commands recognize library frames by this path")
 		require.Equal(t, role, program.RoleIn(function), function)
 	}
 	require.Empty(t, program.RoleIn("example.com/a.work"))

@@ -89,6 +89,7 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 		virtual.Failed = 0
 		total.runs = total.runs.Plus(virtual)
 	}
+	// The operations that the search has not exercised are gaps in the account.
 	total.runs = total.runs.Plus(total.Called.gaps())
 	if !raceDetector {
 		total.runs.AddGap("data races", "run go test -race")
@@ -122,7 +123,8 @@ func needsRealTime(found *program.Finding, total progress, misuse string) bool {
 }
 
 // searchFor starts processes until there is a finding or the time is over. If there was no concurrent run, misuse says
-// how a sequential run has crashed.
+// how a sequential run has crashed. total.Runs counts the concurrent runs, and total.runs is the account of how runs
+// have ended.
 func (c *checker) searchFor(ctx context.Context, w program.Work) (
 	found *program.Finding, total progress, misuse string, err error,
 ) {
@@ -159,7 +161,7 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 	if err := handshake.Announce(); err != nil {
 		return nil, progress{}, err
 	}
-	reporter(w).Report(program.CheckWord, c.t.Name())
+	reporter(w).Report(program.CheckWord, c.t.Name()) // tells the parent process that this test calls Check
 	text, named, err := c.programInPattern()
 	switch {
 	case err != nil:
@@ -174,8 +176,8 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 			err = c.tryConstructor()
 		}
 		return nil, progress{}, err
-	case c.isGenerated():
-		w = c.beginSurvey(w)
+	case c.isGenerated(): // windtunnel test --types has generated the test
+		w = c.beginSurvey(w) // a survey runs many small programs a few times each
 	}
 	found, total := c.play(w)
 	if found == nil && !w.Specify && (total.runs.Passed == 0 || total.runs.Missing() != 0) {
@@ -221,7 +223,7 @@ func (c *checker) validateProgram(text string) error {
 				call.Operation, text, strings.Join(known, ", "))
 		}
 	}
-	if len(p.Beside) == 0 {
+	if len(p.Beside) == 0 { // Beside has the concurrent calls
 		return fmt.Errorf("the program %s has no concurrent calls", text)
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 // A program is a generated set of calls of the type under test. Even a search of 1 ns must run one.
 func TestExpiredSearchStillRunsOneProgram(t *testing.T) {
 	need.FineClock(t)
+	// The type under test, correct, is a counter and pool without bugs.
 	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
 	if _, assigned := program.AssignedWork(); assigned {
@@ -29,5 +30,5 @@ func TestContextArgumentsAreGeneratedEvenIfTheTypeIsAContext(t *testing.T) {
 	require.NoError(t, c.validate("", 0))
 	require.False(t, c.isSubject(c.operations[0], contextType))
 	require.True(t, c.isSubject(c.operations[0], c.subject))
-	require.True(t, c.isSubject(c.operations[1], contextType), "it is the receiver")
+	require.True(t, c.isSubject(c.operations[1], contextType), "the context is the receiver of Err")
 }

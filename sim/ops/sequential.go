@@ -36,7 +36,7 @@ const blockTime = 100 * time.Millisecond
 // p.After.
 func (r *run) inOrder(order []int, mode sequentialMode) outcome {
 	p := r.p
-	return r.play(func() {
+	return r.play(func() { // play runs the function in a synctest bubble
 		s := newSequence(r)
 		if mode == oneGoroutine {
 			s.callAll(order)
@@ -55,7 +55,7 @@ func (r *run) inOrder(order []int, mode sequentialMode) outcome {
 			}
 			order = later
 		}
-		s.all.owned = nil
+		s.all.owned = nil // the calls of After do not use the values that the calls of Before have returned
 		last := atRest
 		if mode > modes {
 			last = mode
@@ -75,7 +75,7 @@ func (r *run) rest(mode sequentialMode) {
 	case noDelay, noRest:
 		time.Sleep(time.Nanosecond) // virtual time passes when all goroutines wait
 	case longRest:
-		time.Sleep(r.c.patience)
+		time.Sleep(r.c.patience) // how long a call may take before it counts as blocked
 	}
 }
 

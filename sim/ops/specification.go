@@ -32,11 +32,13 @@ func (c *checker) specifyPlain(p program.Program, report func(program.Specificat
 	if c.isGenerated() { // Goroutines that poll would use up the steps of the process.
 		c.budget.until = records.Steps() + specifySteps
 	}
-	s.findVarying()
+	s.findVarying() // finds the calls whose results differ between equal sequential runs
 	found.Varies = s.varies
 	report(c.described(found, s))
 	for i := range moreSequentialRuns {
 		for _, order := range s.orders {
+			// A mode says how much time passes between the calls; modes is their number. Only runs that end normally
+			// count.
 			if more := c.sequential(s.p, order, sequentialMode(i)%modes); more.end == ended {
 				s.add(more, order)
 			}
@@ -47,10 +49,10 @@ func (c *checker) specifyPlain(p program.Program, report func(program.Specificat
 
 // described returns found, completed with the results of the sequential runs in s.
 func (c *checker) described(found program.Specification, s *specification) program.Specification {
-	found.Left = s.left
+	found.Left = s.left // the most goroutines that a run leaves behind
 	for _, run := range s.runs {
-		found.Active = found.Active || run.active
-		if !run.waited { // otherwise the duration includes waiting for a later call
+		found.Active = found.Active || run.active // whether the type under test starts goroutines
+		if !run.waited {                          // otherwise the duration includes waiting for a later call
 			found.Took = max(found.Took, run.longest)
 		}
 		var results [][]string

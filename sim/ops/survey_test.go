@@ -28,6 +28,7 @@ func TestSomeSurveysLeaveAnOperationOut(t *testing.T) {
 	without := 0
 	for seed := range uint64(100) {
 		c := surveying(t, seed, newMap, (*sync.Map).Load, (*sync.Map).Store, (*sync.Map).Clear, (*sync.Map).Swap,
+			// Beside aims programs at concurrent calls of these two operations.
 			(*sync.Map).Delete, (*sync.Map).Range, Beside("Clear", "Load"))
 		var calls []program.Call
 		for i := range uint64(surveyPrograms) {
@@ -40,8 +41,10 @@ func TestSomeSurveysLeaveAnOperationOut(t *testing.T) {
 	require.InDelta(t, 25, without, 12)
 }
 
-// Each goroutine of a program must acquire a value before it releases one, unless the program is a crowd (see
-// Program.Crowd). About a third of the programs sleep just before their concurrent calls.
+// Each goroutine of a program must acquire a value before it releases one, unless the program is a crowd, in which many
+// goroutines make the same call. About a third of the programs sleep just before their concurrent calls. p.Beside has
+// the calls of each goroutine, and p.Before the calls that precede them. An operation that is marked with First is
+// called only in p.Before.
 func TestASurveyPreparesItsCalls(t *testing.T) {
 	c := surveying(t, 1, newMap, First(time.Sleep),
 		Named("Acquire", func(*sync.Map) *int { return new(int) }), Named("Release", func(*int) {}))
@@ -81,7 +84,7 @@ func TestASurveyRunsAllSequentialOrdersOnlyAfterASuspiciousRun(t *testing.T) {
 		}))
 		c.runs = account.Account{Started: want.earlier, Passed: want.earlier}
 		found, _ := c.playProgram(p, program.Work{Runs: surveyRuns}, program.Reporter{Out: io.Discard})
-		require.Zero(t, c.runs.Missing())
+		require.Zero(t, c.runs.Missing()) // every run that has started has an outcome
 		if want.kind != "" {
 			require.Equal(t, want.kind, found.Kind)
 			require.Greater(t, values, want.panicsIn+len(p.Orders()))

@@ -52,7 +52,7 @@ func (c *checker) specify(p program.Program) (s *specification, ok bool) {
 // tryOrder adds the run of one sequential order. It returns false if the run makes the program useless; see specify.
 func (s *specification) tryOrder(order []int) bool {
 	c := s.c
-	o := c.sequential(s.p, order, atRest)
+	o := c.sequential(s.p, order, atRest) // atRest: the background work of each call finishes before the next call
 	s.noteOrder(o)
 	if c.misuse == "" && o.has(panicked) {
 		c.misuse = c.describeAll(s.p, o.results)
@@ -105,7 +105,7 @@ func (s *specification) judge(o outcome) program.Kind {
 	switch {
 	case !s.explainsState(o, panicked):
 		return program.Panics // checked first: other calls may hang on a lock that the panicking call still holds
-	case o.end > deadlock, s.repeatedWaits(o), s.c.realTime:
+	case o.end > deadlock, s.repeatedWaits(o), s.c.realTime: // The run is undecided, or cannot be judged.
 		return ""
 	case !s.explainsState(o, running) || s.brokenPromise(o):
 		return program.Hang
@@ -203,9 +203,10 @@ func (s *specification) explains(o outcome) bool {
 // allowedByTime reports whether a sequential order respects real time: if call A returned before call B began in the
 // concurrent run, A must precede B.
 func (s *specification) allowedByTime(r sequentialRun, o outcome) bool {
-	if s.p.Crowd() {
+	if s.p.Crowd() { // many goroutines
 		return true // all goroutines make the same call, so all orders are equivalent
 	}
+	// Before has the setup calls, and Beside has the concurrent calls of each goroutine.
 	next := make([]int, len(s.p.Beside))
 	first := len(s.p.Before)
 	for g, calls := range s.p.Beside {
@@ -317,6 +318,7 @@ func (s *specification) dependsOnTime() (depends bool) {
 		})
 	}) || slices.ContainsFunc(append([][]int{nil}, s.orders...), func(order []int) bool {
 		// The order nil omits the concurrent calls, which may take so long that further pauses change no result.
+		// In the mode noRest, no time passes between the calls; in the mode longRest, a long time does.
 		soon, late := s.c.sequential(s.p, order, noRest), s.c.sequential(s.p, order, longRest)
 		return soon.end == ended && late.end == ended && !slices.Equal(soon.results, late.results)
 	})

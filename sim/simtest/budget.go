@@ -50,7 +50,7 @@ func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 		t.Run(scenario.Name, func(t *testing.T) {
 			m := s.add(t.Name(), scenario)
 			t.Parallel()
-			if hasSearched && s.isStopped && m.holds() {
+			if hasSearched && s.isStopped && m.holds() { // holds: the scenario has had no failure
 				t.Skipf("-failfast has ended the search after %d schedules", m.report.Runs)
 			}
 			if hasSearched {

@@ -161,10 +161,12 @@ func (s *suite) search(t *testing.T) {
 	for _, m := range s.members {
 		s.replayKept(t, m)
 	}
+	// The probe fails the scenarios that use real timers, or goroutines outside of their Worlds.
 	s.probe(t, s.where((*member).holds))
 	o, searched := s.options, s.where((*member).holds)
 	ctx, cancel := searchContext(t)
 	defer cancel()
+	// Every TwinEvery-th seed runs twice, to check determinism.
 	c := explore.Campaign{Base: o.Base, For: o.For, AtLeast: max(o.AtLeast, 1), TwinEvery: o.TwinEvery}
 	c.Seeds, c.Choose = shareRuns(searched, o.AtLeast)
 	s.explore(ctx, t, searched, c)
@@ -180,7 +182,7 @@ func (s *suite) search(t *testing.T) {
 	}
 	for _, m := range s.members {
 		s.requireJudged(m)
-		if m.holds() && o.Elsewhere > 0 {
+		if m.holds() && o.Elsewhere > 0 { // Elsewhere is the number of seeds to repeat in another process
 			m.failures = s.compareProcesses(t, m)
 		}
 		m.conclude(t)
@@ -229,7 +231,8 @@ func (m *member) conclude(t *testing.T) {
 		m.addProbeGap(&m.other)
 	}
 	m.failures = append(m.failures, m.leaks()...)
-	// Only options such as AllowUnjudged let a test get here without a run that has passed.
+	// An objection is a reason why the runs do not amount to a pass. Only options such as AllowUnjudged let a test get
+	// here with a vacuous account, in which no run has passed.
 	if runs := m.account(); len(m.failures) == 0 && !runs.IsVacuous() && runs.Objection(false) != "" {
 		m.failures = []string{runs.Conclusion(false) + "\n"}
 	}

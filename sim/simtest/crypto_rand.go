@@ -37,7 +37,7 @@ func withSeededCryptoRand(body func(*check.Run)) func(*check.Run) {
 // body also seeds the functions that ignore that reader, such as ecdsa.GenerateKey. Each run uses the next of the
 // seeds.
 func withSeededKeys(body explore.Body, seeds []uint64) explore.Body {
-	return func(chooser choice.Chooser, keep bool) explore.Outcome {
+	return func(chooser choice.Chooser, keep bool) explore.Outcome { // keep asks for the run's trace and logs.
 		if len(seeds) > 0 {
 			reader := rand.Reader
 			cryptotest.SetGlobalRandom(new(testing.T), seeds[0])

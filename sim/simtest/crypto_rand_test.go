@@ -35,6 +35,7 @@ func sleepRandomly(r *check.Run) (slept time.Duration) {
 func TestCryptoRandFollowsTheSeedOnlyInTheTestThatAsks(t *testing.T) {
 	original, lengths := rand.Reader, map[time.Duration]bool{}
 	t.Run("asks", func(t *testing.T) {
+		// Every seed runs twice (TwinEvery), and two seeds also run in another process (Elsewhere).
 		options := simtest.Options{SeedCryptoRand: true, Seeds: 20, TwinEvery: 1, Elsewhere: 2}
 		simtest.CheckWith(t, options, func(r *check.Run) { lengths[sleepRandomly(r)] = true })
 	})

@@ -22,7 +22,7 @@ func TestAPassingSearchReportsWhichDataRacesItCannotDetect(t *testing.T) {
 			return explore.Outcome{Config: []explore.Setting{{Name: name, Value: value}}, SharedAt: sharedAt}
 		}}).Body(nil, false)
 		var a account.Account
-		option.addGapOfBuild(&a, true, hasCoverage)
+		option.addGapOfBuild(&a, true, hasCoverage) // true: the binary has the race detector
 		return a.NotReached
 	}
 	require.Empty(t, gaps("", false))

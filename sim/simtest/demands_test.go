@@ -36,7 +36,9 @@ func paused(r *check.Run, sleeps time.Duration) {
 	w.Run()
 }
 
-// The fixtures are tests that other tests run in a child process, to examine their output.
+// The fixtures are tests that other tests run in a child process, to examine their output. fixture reports whether the
+// parent has enabled a name. Options.Further bounds the additional schedules with which a check tries to reach the
+// faults and rare branches that it lists.
 func TestFixtureIdleFault(t *testing.T) {
 	if fixture("idle") {
 		o := simtest.Options{Seeds: 10, Further: 60, Faults: []sim.FaultKind{sim.FaultPause}}
@@ -58,7 +60,7 @@ func TestFaultWithoutEffectFailsTheCheckThatListsIt(t *testing.T) {
 	assert.Regexp(t, `faults +pause 0 of \d\d effective\n`, output)
 
 	output, passed = goTest(t, module(t), "idle", "-test.run=^TestFixtureIdleFault$", "-sim.seed=7")
-	assert.True(t, passed, "what a flag chose only reports: %s", output)
+	assert.True(t, passed, "with -sim.seed, a fault without effect is only logged: %s", output)
 
 	args := []string{"-test.run=^TestFixtureIdleFault$", "-test.v"}
 	output, passed = goTest(t, module(t), "idle,disturbed", args...)
@@ -115,7 +117,7 @@ func TestRareBranchThatNoRunTakesFailsTheSuiteThatNamesIt(t *testing.T) {
 	assert.Contains(t, output, `rare branch "n/small" was never taken: asked for in 80 runs`)
 
 	output, passed = goTest(t, module(t), "rare", "-test.run=^TestFixtureRareBranches$/^one$", "-test.v")
-	assert.True(t, passed, "a part only reports: %s", output)
+	assert.True(t, passed, "if only a part of the suite runs, an untaken branch is only logged: %s", output)
 	assert.Contains(t, output, "n/gone in 0 of 0")
 }
 
@@ -146,6 +148,7 @@ func TestARareBranchThatCausesAFailureIsInTheReportAndTheFile(t *testing.T) {
 
 func TestOnlyScenariosThatAskForARareBranchGetAdditionalRuns(t *testing.T) {
 	var others atomic.Int64
+	// A negative TwinEvery keeps seeds from running twice for the check of determinism.
 	simtest.Budget(t, simtest.Options{Seeds: 1, Base: 2, TwinEvery: -1, Rare: []string{"n/small"}}, []simtest.Scenario{
 		{Name: "asks", Body: func(r *check.Run) { shy(r, "shy") }},
 		{Name: "other", Body: func(r *check.Run) { others.Add(1); race(r, true) }},

@@ -52,7 +52,7 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 		return explore.Exhausted{Scenario: o.Scenario}
 	}
 	if *simFlags.replay == "" {
-		s.probe(t, s.members)
+		s.probe(t, s.members) // fails the scenario if it depends on real timers, clocks or goroutines
 	}
 	done := s.exhaust(t, o, m, body)
 	if *simFlags.replay == "" {
@@ -66,6 +66,7 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 // scenario.
 func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *check.Run)) explore.Exhausted {
 	t.Helper()
+	// Repeated returns a scenario whose runs reuse the memory of earlier runs.
 	scenario, end := check.Repeated(o.Scenario, body)
 	defer end()
 	scenario = m.races.watch(scenario)
@@ -75,17 +76,17 @@ func (s *suite) exhaust(t *testing.T, o ExhaustOptions, m *member, body func(r *
 		return explore.Exhausted{Scenario: o.Scenario}
 	}
 	s.replayKept(t, m)
-	if !m.holds() {
+	if !m.holds() { // a kept failure has recurred
 		return explore.Exhausted{}
 	}
 	ctx, cancel := searchContext(t)
 	defer cancel()
-	scenario.Body = m.collectGaps(scenario.Body)
+	scenario.Body = m.collectGaps(scenario.Body) // gaps are what the runs leave unchecked
 	done, err := explore.Exhaustive{Scenario: scenario, Reduce: o.Reduce, Most: o.Most, For: o.For}.Explore(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.report.Runs = done.Schedules + done.Twins
+	m.report.Runs = done.Schedules + done.Twins // Twins are runs that were equivalent to an earlier run
 	m.report.Started, m.report.Undecided = done.Schedules, done.Unjudged
 	if done.Found != nil {
 		m.report.Failed = 1

@@ -113,7 +113,7 @@ func TestPictureThatCannotBeDrawnIsReported(t *testing.T) {
 	assert.Contains(t, output, "no picture: "+filepath.Join(folder, "no", "where")+": "+errors.Unwrap(missing).Error())
 	assert.Contains(t, output, "no picture: "+filepath.Join(folder, "x")+
 		": export: porcupine: the run judged no history\n")
-	assert.Contains(t, output, "replay: go test ", "the failure matters more")
+	assert.Contains(t, output, "replay: go test ", "the failure is reported even without its picture")
 }
 
 func TestReplayOfAnotherScenarioIsRefused(t *testing.T) {
@@ -221,7 +221,7 @@ func TestBudgetFailsInTheSubtest(t *testing.T) {
 	output, passed := goTest(t, folder, "budget", "-test.run=^TestFixtureBudget$", "-sim.out=found")
 	assert.False(t, passed)
 	assert.Contains(t, output, "--- FAIL: TestFixtureBudget/breaks")
-	assert.NotContains(t, output, "breaks, in ", "what failed came to nothing else")
+	assert.NotContains(t, output, "breaks, in ", "a failed scenario need not reach its coverage states")
 	assert.Contains(t, output,
 		"replay: go test . -run '^TestFixtureBudget$/^breaks$' -sim.replay=found/breaks-")
 
@@ -254,7 +254,7 @@ func TestBudgetRunsOnlyWhatIsSelected(t *testing.T) {
 	output, passed := goTest(t, folder, "budget", "-test.run=^TestFixtureBudget$/holds", "-test.v")
 	assert.True(t, passed, output)
 	assert.Contains(t, output, "holds, 20 runs\n")
-	assert.Regexp(t, `never +nowhere\n`, output, "a part of a suite is told, and not held to account")
+	assert.Regexp(t, `never +nowhere\n`, output, "a partial run lists unreached states, but passes")
 
 	const requires = "holds, in 404 schedules: \"nowhere\" was never reached\n"
 	output, _ = goTest(t, folder, "budget", "-test.run=^TestFixtureBudget$")

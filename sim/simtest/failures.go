@@ -24,6 +24,7 @@ import (
 func newSuite(o Options) *suite {
 	s := &suite{options: o, shrunk: map[string]int{}}
 	s.pipeline = &findings.Pipeline{
+		// Similar is how many similar schedules must pass before a stored failure counts as gone.
 		Similar: nearbyKept, Shrink: *simFlags.shrink, AllowUnjudged: o.AllowUnjudged, Progress: os.Stderr,
 		ShrinkFlag:    "-sim.shrink",
 		ReplayCommand: func(scenario, path string) string { return replayCommand(s.named(scenario).test, path) },
@@ -188,7 +189,7 @@ func (s *suite) replay(t *testing.T) {
 		t.Error(err)
 	}
 	if r.Verdict == explore.Gone {
-		if !r.Followed() {
+		if !r.Followed() { // the replay has not followed the recorded choices and settings
 			fmt.Fprint(t.Output(), hints(t.Name(), vet.Divergence))
 			t.Error("the replay has no verdict; to confirm a fix, use windtunnel verify")
 		}
@@ -231,6 +232,7 @@ func (s *suite) replayKept(t testing.TB, m *member) {
 		}
 		m.other = m.other.Plus(r.Account())
 	}
+	// m.holds reports that the scenario has no failure so far.
 	if m.holds() && m.other.Failed > 0 {
 		var text string
 		m.keptKey, text = s.shrink(t, m, explore.Report{Scenario: m.Name, Base: s.options.Base})

@@ -56,6 +56,7 @@ func race(r *check.Run, locked bool) { raised(r, 2, locked) }
 
 func TestFixtureRace(t *testing.T) {
 	if fixture("race") {
+		// Probed: -1 skips the first runs that look for real timers and stray goroutines.
 		simtest.CheckWith(t, simtest.Options{Probed: -1}, func(r *check.Run) { race(r, fixture("fixed")) })
 	}
 }
@@ -109,6 +110,7 @@ func TestFixturePackageVariable(t *testing.T) {
 	if !fixture("variable") {
 		return
 	}
+	// TwinEvery: -1 turns off the determinism check that runs some seeds twice.
 	simtest.CheckWith(t, simtest.Options{Seeds: 300, Parallel: 1, TwinEvery: -1}, func(r *check.Run) {
 		w := r.World(sim.Config{})
 		w.Workload(w.AddNode("n1", func(core.Env) {}), "a", func(core.Env) {
@@ -125,6 +127,7 @@ func TestFixtureProcess(t *testing.T) {
 		return
 	}
 	pause := time.Duration(1 + rand.IntN(1<<30))
+	// Elsewhere: 1 also runs the first seed in another process.
 	simtest.CheckWith(t, simtest.Options{Seeds: 1, Elsewhere: 1}, func(r *check.Run) {
 		w := r.World(sim.Config{})
 		n := w.AddNode("n1", func(core.Env) {})
@@ -152,6 +155,7 @@ func TestFixtureBudget(t *testing.T) {
 	if !fixture("budget") {
 		return
 	}
+	// Budget searches several scenarios. Sometimes lists the states that some run must reach.
 	simtest.Budget(t, simtest.Options{Seeds: 20}, []simtest.Scenario{
 		{Name: "holds", Body: func(r *check.Run) { race(r, true) }, Sometimes: []string{"nowhere"}},
 		{Name: "breaks", Body: func(r *check.Run) { race(r, false) }, Sometimes: []string{"nowhere"}},

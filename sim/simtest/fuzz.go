@@ -69,11 +69,11 @@ func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 	_, isProbe := probe.Requested()
 	isSearch := !isProbe && *simFlags.replay == ""
 	for _, scenario := range scenarios {
-		m := z.add(f.Name(), scenario)
+		m := z.add(f.Name(), scenario) // m is the scenario as a member of the suite
 		if isSearch && !fuzzing() {
 			z.replayKept(f, m)
 		}
-		if !m.holds() {
+		if !m.holds() { // a replayed file has failed again
 			f.Fatal(strings.Join(m.failures, "\n"))
 		}
 	}

@@ -10,11 +10,14 @@ import (
 func (f *finding) collectGaps(body explore.Body) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
 		o := body(chooser, keep)
+		// The gaps are checks with nothing to judge (Vacuous), workloads that have not returned (Undone), tasks that
+		// were stopped during a panic (Panics), and timed actions that were never due (Unreached).
 		f.report = f.report.And(explore.Report{
 			Runs: 1, Vacuous: o.Vacuous, Undone: o.Undone, Panics: o.Panics, Panicked: min(len(o.Panics), 1),
 			Unreached: o.Unreached,
 		})
-		if o.Random {
+		if o.Random { // a node has called env.Rand
+			// f.other is the account of what f.report does not count.
 			f.other.AddGap("other values of env.Rand", "use Check, too")
 		}
 		return o

@@ -45,6 +45,7 @@ func TestTheAccountNamesWhatNoRunHasChecked(t *testing.T) {
 			prepare(r, w)
 			w.Run()
 		}
+		// m is the scenario as a member of the suite, with its report and its failures.
 		m := newSuite(Options{}).add(t.Name(), Scenario{Name: "open", Body: body})
 		reports, err := explore.Campaign{Scenarios: []explore.Scenario{m.Scenario}, Seeds: 5}.Explore(t.Context())
 		require.NoError(t, err)
@@ -82,7 +83,7 @@ func TestAPendingPanicInEveryRunFailsUnlessItIsAllowed(t *testing.T) {
 		s := newSuite(Options{AllowUnjudged: allowed})
 		m := s.add(t.Name(), Scenario{Name: "open"})
 		s.exhaust(t, ExhaustOptions{Scenario: "open", Partial: allowed}, m, body)
-		require.Equal(t, allowed, m.holds())
+		require.Equal(t, allowed, m.holds()) // holds reports whether the scenario has no failure.
 		m.failures = nil
 		s.requireJudged(m)
 		require.Equal(t, allowed, m.holds())

@@ -71,7 +71,7 @@ the last facts about it, without routine ones:
 
 	searched := check.Execute(check.Settings{}, lostWakeUp)
 	// Sites, the source lines at which tasks wait, are recorded only with a trace.
-	require.Empty(t, searched.Sites, "a search does not pay for them")
+	require.Empty(t, searched.Sites, "a run without a trace records no sites")
 	require.Equal(t, searched.Hash, outcome.Hash)
 }
 
@@ -84,6 +84,7 @@ func TestAReportOfAWrongResultListsNoWaitingTasks(t *testing.T) {
 			r.Linearizable("history", model.Register(0), h, 0)
 		},
 		"always": func(r *check.Run, w *sim.World) {
+			// Hold registers an invariant, which must hold throughout the run.
 			r.Hold(check.Always("always", func() error {
 				if w.Now() > 0 {
 					return errors.New("wrong")
@@ -127,7 +128,7 @@ func TestAReportShowsTheStartOfAHandlerAtItsLine(t *testing.T) {
 		})
 		w.Run()
 	}
-	found := searchSites(t, 1000, body).Found
+	found := searchSites(t, 1000, body).Found // runs body with 1,000 seeds
 	require.NotEmpty(t, found)
 	_, report := story.Reduce(t.Context(), explore.Shrinking{}, check.Scenario("cache", body).Body, 1, found[0])
 	require.Regexp(t, `(?m)^  cache/rpc OVERTAKES at \S+ starts cache/rpc/revoke

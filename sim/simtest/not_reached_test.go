@@ -44,6 +44,7 @@ func TestAKeptFailureThatReplaysWithAnotherKeyIsReported(t *testing.T) {
 	old := explore.Campaign{Scenarios: []explore.Scenario{failsAt(1, "old")}, Base: 1, Seeds: 50}
 	reports, err := old.Explore(t.Context())
 	require.NoError(t, err)
+	// A member is one scenario of a suite.
 	s, m := newSuite(Options{}), &member{Scenario: failsAt(0, "new")}
 	s.members, s.pipeline.Source = []*member{m}, t.TempDir()
 	t.Setenv("TMPDIR", t.TempDir())
@@ -55,7 +56,7 @@ func TestAKeptFailureThatReplaysWithAnotherKeyIsReported(t *testing.T) {
 	require.Equal(t, "new", m.keptKey)
 	require.Contains(t, m.failures[0], "-sim.replay")
 	require.Positive(t, m.account().Failed)
-	require.Zero(t, m.account().Missing())
+	require.Zero(t, m.account().Missing()) // every started run is counted as ended
 }
 
 func TestChecksThatAreVacuousInEveryRunAreReportedAsNotChecked(t *testing.T) {
@@ -67,11 +68,12 @@ func TestChecksThatAreVacuousInEveryRunAreReportedAsNotChecked(t *testing.T) {
 		}
 		r.World(sim.Config{}).Run()
 		r.Linearizable("sometimes", model.Register(0), h, -1)
-		r.Hold(check.Always("late", func() error { return nil }))
+		r.Hold(check.Always("late", func() error { return nil })) // adds an invariant, too late for any step
 	})
 	reports, err := explore.Campaign{Scenarios: []explore.Scenario{scenario}, Base: 1, Seeds: 30}.Explore(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, reports[0].Found)
+	// And merges two reports, which must keep what was not checked.
 	require.Contains(t, findings.AccountOf(reports[0].And(explore.Report{})).Lines()[0],
 		`not checked: the history "early" has no response; an invariant was added after the last step (`)
 }

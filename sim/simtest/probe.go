@@ -48,7 +48,7 @@ func (s *suite) requireProbed(t testing.TB, members []*member) {
 	t.Helper()
 	s.probe(t, members)
 	for _, m := range members {
-		if !m.holds() {
+		if !m.holds() { // The scenario has failed.
 			fmt.Fprint(t.Output(), strings.Join(m.failures, ""))
 			t.FailNow()
 		}

@@ -26,7 +26,7 @@ func Rapid(t *testing.T, body func(rt *rapid.T, r *check.Run)) {
 	if !s.beginCheck(t) {
 		return
 	}
-	s.requireProbed(t, s.members)
+	s.requireProbed(t, s.members) // fails if the body uses real timers or goroutines
 	rapid.Check(t, func(rt *rapid.T) {
 		if blocked := rapidRun(rt, t.Name(), body); blocked != "" {
 			t.Fatal("\n" + blocked) // not rt.Fatal: rapid would shrink the run, which takes seconds per attempt

@@ -18,7 +18,7 @@ import (
 )
 
 // A TestFixture function fails on purpose, and does nothing unless it is enabled. Other tests run it in a child process
-// with goTest, and check its output.
+// with goTest, and check its output. The child runs in the temporary Go module that module(t) creates.
 func TestFixturePowerCut(t *testing.T) {
 	if !fixture("power") {
 		return

@@ -115,7 +115,7 @@ func TestFailureSurvivesAnEditElsewhere(t *testing.T) {
 	answer := replayed(t, file, edits{noise: true})
 	assert.Equal(t, explore.SameFailure, answer.Verdict)
 	assert.Empty(t, answer.NeverAsked)
-	assert.Equal(t, explore.Nearby, replayed(t, file, edits{waits: 1}).Verdict, "its questions have moved")
+	assert.Equal(t, explore.Nearby, replayed(t, file, edits{waits: 1}).Verdict, "its choices have moved")
 	assert.Equal(t, explore.Nearby, replayed(t, file, edits{waits: 2, noise: true}).Verdict)
 }
 
@@ -136,6 +136,8 @@ func TestReplayReportsItsDivergenceAfterARelevantEdit(t *testing.T) {
 func TestTheDecisiveStepIsTheStepThatDrawsTheStall(t *testing.T) {
 	file, _ := recorded(t)
 	answer := replayed(t, file, edits{})
+	// Decided finds the steps at which the run became likely to fail. Before and After count the failing reruns from
+	// just before and just after such a step.
 	moments := explore.Moments{}.Decided(context.Background(), bodyOf(edits{}), file, answer.Outcome)
 	require.Len(t, moments, 1)
 	assert.Equal(t, answer.Outcome.Choices[0].Step, moments[0].Step)
@@ -153,5 +155,5 @@ func TestOnlyAnIdenticalReplayReportsWhichChoicesMatter(t *testing.T) {
 	described := story.OfReplay(file, answer, "").Text()
 	assert.Contains(t, described, " choices matters; ")
 	answer = replayed(t, file, edits{noise: true})
-	assert.NotContains(t, story.OfReplay(file, answer, "").Text(), "matters", "nothing is known of this run")
+	assert.NotContains(t, story.OfReplay(file, answer, "").Text(), "matters", "a different run has no such result")
 }

@@ -38,10 +38,11 @@ func serve(t *testing.T, request explore.RerunRequest, scenario explore.Scenario
 // compareProcesses runs the first seeds of a scenario in another process too, and compares the traces.
 func (s *suite) compareProcesses(t *testing.T, m *member) []string {
 	t.Helper()
-	seeds := make([]uint64, s.options.Elsewhere)
+	seeds := make([]uint64, s.options.Elsewhere) // the number of seeds to run in the other process
 	for n := range seeds {
 		seeds[n] = explore.SeedAt(s.options.Base, n)
 	}
+	// explore.Elsewhere runs the seeds in a new process, and returns the first run whose trace differs.
 	diverged, err := explore.Elsewhere(t.Context(), rerunArgs(m.test), m.Scenario, s.strategy(t), seeds)
 	switch {
 	case err != nil:

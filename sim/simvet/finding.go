@@ -20,8 +20,8 @@ const (
 	WallClock   = vet.WallClock
 	Randomness  = vet.Randomness
 	SharedState = vet.SharedState
-	Outside     = vet.Outside
-	Memory      = vet.Memory
+	Outside     = vet.Outside // I/O that bypasses the simulator
+	Memory      = vet.Memory  // a dependence on an address or on the garbage collector
 )
 
 // Quick reads the files of a folder, with tests, and reports the commonest mistakes in the tasks of a World. These are

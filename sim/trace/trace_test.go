@@ -21,7 +21,7 @@ type entry struct {
 	lane  string // where the event happens: "node" or "node/task"
 	kind  Kind
 	cause uint64 // the ID of the event that caused this event
-	x, y  uint64
+	x, y  uint64 // details of the event that are only hashed
 	bytes []byte
 	text  string
 }

@@ -20,7 +20,7 @@ func etcd(t *testing.T, args ...string) {
 	c := cluster.New(t)
 	var nodes []*cluster.Node
 	clients := map[string]*clientv3.Client{}
-	for _, name := range names {
+	for _, name := range names { // names lists the nodes: a, b and c
 		nodes = append(nodes, c.Start(name, "go.etcd.io/etcd/server/v3", append(args,
 			"--name="+name, "--data-dir=/var/lib/etcd", "--log-level=warn",
 			"--listen-peer-urls=http://0.0.0.0:2380", "--initial-advertise-peer-urls=http://"+name+":2380",

@@ -25,12 +25,13 @@ cluster { name: test, listen: 0.0.0.0:6222, routes: [nats://a:6222, nats://b:622
 func jetStream(t *testing.T, syncInterval string) {
 	c := cluster.New(t)
 	var nodes []*cluster.Node
-	for _, name := range names {
+	for _, name := range names { // names lists the nodes: a, b and c
 		n := c.Add(name)
 		n.Disk().WriteFile("/etc/nats.conf", fmt.Appendf(nil, natsConfig, name, syncInterval))
 		n.Start("github.com/nats-io/nats-server/v2", "-c", "/etc/nats.conf")
 		nodes = append(nodes, n)
 	}
+	// keepsWrites writes under these faults, and then requires that every acknowledged write can be read.
 	keepsWrites(t, c, nodes, service{
 		prepare: func(ctx context.Context) error {
 			return withJetStream(func(js jetstream.JetStream) error {

@@ -20,6 +20,7 @@ func nsqd(t *testing.T, args ...string) {
 	c := cluster.New(t)
 	n := c.Start("a", "github.com/nsqio/nsq/apps/nsqd",
 		append(args, "-data-path=/", "-mem-queue-size=0", "-log-level=warn")...)
+	// keepsWrites checks that each acknowledged write survives power cuts and partitions.
 	keepsWrites(t, c, []*cluster.Node{n}, service{
 		prepare: func(ctx context.Context) error { return post(ctx, "/topic/create?topic=writes", "") },
 		write:   func(ctx context.Context, text string) error { return post(ctx, "/pub?topic=writes", text) },

@@ -35,6 +35,7 @@ func serf(t *testing.T, argsOf func(name string) []string) {
 		nodes = append(nodes, c.Start(name, "github.com/hashicorp/serf/cmd/serf",
 			append([]string{"agent", "-node=" + name, "-rpc-addr=0.0.0.0:7373"}, argsOf(name)...)...))
 	}
+	// retry repeats a function until it succeeds. Its text completes "the servers ..." in the message of a failure.
 	retry(t, "do not start", func(context.Context) error {
 		return withAgent("a", func(agent *client.RPCClient) error {
 			if _, err := agent.Join([]string{"b", "c"}, false); err != nil {
@@ -45,7 +46,7 @@ func serf(t *testing.T, argsOf func(name string) []string) {
 	})
 	c.Disturb(cluster.PowerCuts, cluster.Partitions)
 	time.Sleep(10 * time.Second)
-	c.Calm()
+	c.Calm() // ends all faults
 	cutAllPower(nodes)
 	retry(t, "do not find each other", func(context.Context) error { return allKnowAll() })
 }

@@ -36,7 +36,7 @@ func keepsWrites(t *testing.T, c *cluster.Cluster, nodes []*cluster.Node, s serv
 		write()
 		time.Sleep(200 * time.Millisecond)
 	}
-	c.Calm()
+	c.Calm() // ends all faults
 	write()
 	cutAllPower(nodes)
 	var found []string

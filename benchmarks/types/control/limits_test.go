@@ -25,6 +25,9 @@ import (
 
 // The tests of this file run ops.Check on limiters, pools and similar types of widely used libraries. These types are
 // taken to be correct, so a finding here is a false alarm.
+//
+// ops.End marks an operation that is called when all goroutines have returned, and ops.Last an operation after which
+// its goroutine makes no further call. ops.Arg makes the arguments of one type.
 func TestErrgroup(t *testing.T) {
 	type group = errgroup.Group
 	ops.Check(t, func() *group { g := &group{}; g.SetLimit(2); return g },

@@ -14,6 +14,9 @@ import (
 
 // The tests of this file run ops.Check on types of the standard library. These types are taken to be correct, so a
 // finding here is a false alarm.
+//
+// An operation in ops.First is called before the goroutines start, and an operation in ops.End after they have
+// returned. An operation in ops.Last is the last call of its goroutine.
 func TestSyncMap(t *testing.T) {
 	ops.Check(t, func() *sync.Map { return &sync.Map{} }, (*sync.Map).Load, (*sync.Map).Store, (*sync.Map).LoadOrStore,
 		(*sync.Map).LoadAndDelete, (*sync.Map).Delete, (*sync.Map).Swap, (*sync.Map).CompareAndSwap,

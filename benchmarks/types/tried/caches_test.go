@@ -14,6 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// Each test of this file runs ops.Check on a cache of a public module. ops.Check calls the listed methods concurrently,
+// and looks for bugs. An operation in ops.First is called before the goroutines start, and an operation in ops.Last is
+// the final call of its goroutine. With ops.AnyResult, only panics, hangs and leaks count, and not wrong results.
 func TestBigCache(t *testing.T) {
 	type cache = bigcache.BigCache
 	config := bigcache.Config{Shards: 1, LifeWindow: time.Hour, CleanWindow: time.Second, MaxEntrySize: 8}

@@ -21,7 +21,8 @@ import (
 )
 
 // Each test of this file runs ops.Check on an event bus, a scheduler or a similar type of a public module. ops.Check
-// calls the listed methods concurrently, and looks for bugs.
+// calls the listed methods concurrently, and looks for bugs. An operation in ops.Last is the final call of its
+// goroutine, and an operation in ops.End is called when all goroutines have returned. Both are called at most once.
 func TestEventBus(t *testing.T) {
 	handler := func() {}
 	ops.Check(t, eventbus.New,

@@ -15,6 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// ops.Check calls the listed methods concurrently. A method in ops.Last is called at most once.
 func TestPond(t *testing.T) {
 	ops.Check(t, func() pond.Pool { return pond.NewPool(2, pond.WithQueueSize(2)) }, pond.Pool.Go, pond.Pool.Submit,
 		pond.Pool.TrySubmit, pond.Task.Wait, pond.Pool.Resize, ops.Last(pond.Pool.StopAndWait))

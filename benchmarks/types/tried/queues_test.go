@@ -15,10 +15,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/ops"
 )
 
+// ops.Check calls the listed methods concurrently. A method in ops.Last is called at most once, as the last call of its
+// goroutine. A method in ops.End is called at most once, when all goroutines have returned.
 func TestQueue(t *testing.T) {
-	type line = queue.Queue
-	ops.Check(t, func() *line { return queue.New(2) }, (*line).Put, (*line).Get, (*line).Poll, (*line).Peek,
-		(*line).TakeUntil, (*line).Len, ops.Last((*line).Dispose))
+	type fifo = queue.Queue
+	ops.Check(t, func() *fifo { return queue.New(2) }, (*fifo).Put, (*fifo).Get, (*fifo).Poll, (*fifo).Peek,
+		(*fifo).TakeUntil, (*fifo).Len, ops.Last((*fifo).Dispose))
 }
 
 func TestRing(t *testing.T) {
@@ -33,10 +35,10 @@ func TestSelectable(t *testing.T) {
 }
 
 func TestResizableChannel(t *testing.T) {
-	type line = channels.ResizableChannel
-	ops.Check(t, channels.NewResizableChannel, ops.Named("Send", func(c *line, v any) { c.In() <- v }),
-		ops.Named("Receive", func(c *line) any { return <-c.Out() }), (*line).Len, (*line).Cap,
-		ops.Named("Resize", func(c *line) { c.Resize(3) }), ops.End((*line).Close))
+	type fifo = channels.ResizableChannel
+	ops.Check(t, channels.NewResizableChannel, ops.Named("Send", func(c *fifo, v any) { c.In() <- v }),
+		ops.Named("Receive", func(c *fifo) any { return <-c.Out() }), (*fifo).Len, (*fifo).Cap,
+		ops.Named("Resize", func(c *fifo) { c.Resize(3) }), ops.End((*fifo).Close))
 }
 
 func TestRingBuffer(t *testing.T) {
@@ -47,8 +49,8 @@ func TestRingBuffer(t *testing.T) {
 }
 
 func TestMPMCQueue(t *testing.T) {
-	type line = xsync.MPMCQueue[int]
-	ops.Check(t, func() *line { return xsync.NewMPMCQueue[int](2) }, (*line).TryEnqueue, (*line).TryDequeue)
+	type fifo = xsync.MPMCQueue[int]
+	ops.Check(t, func() *fifo { return xsync.NewMPMCQueue[int](2) }, (*fifo).TryEnqueue, (*fifo).TryDequeue)
 }
 
 // session is a yamux client session, together with the server session at its other end.

@@ -36,6 +36,8 @@ func TestABrokenRuleStatesItsValues(t *testing.T) {
 			"invariant: no message shows that the gate has stored this entry",
 			"attempt 1 of shard 2 of j1/a: the node believes 5, but messages show at most 4",
 			func(r *Rules, _ core.Instant) {
+				// Evidence is what the node's messages have shown: here, that the gate has stored the entries up to 4.
+				// The node's own state then claims entry 5.
 				e := &Evidence{rules: r}
 				claims := e.Attempt(stats.Stream{Job: "j1", Workflow: "a", Shard: 2, Attempt: 1})
 				claims.Raise(HasEntry, 4)

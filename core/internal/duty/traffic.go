@@ -12,9 +12,10 @@ import (
 )
 
 // This file derives Evidence from the messages that a node sends and receives. Each message proves some claims, such as
-// "this peer is leaving". Claims.Raise records a claim's highest value so far, and Claims.show records that a claim is
-// true. The beliefs of the node's role (its gate, manager or worker) are checked against this evidence, so this file
-// reads no state of the role.
+// "this peer is leaving"; claimTexts says what each claim means. Claims.Raise records a claim's highest value so far,
+// and Claims.show records that a claim is true. e.Leader has the claims about the node above this one: the gate of a
+// manager, or the manager of a worker. The beliefs of the node's role (its gate, manager or worker) are checked against
+// this evidence, so this file reads no state of the role.
 
 // acceptedRun is an attempt that a worker has accepted.
 type acceptedRun struct {
@@ -77,7 +78,7 @@ func (e *Evidence) received(request wire.Message) {
 	case *protocol.Report:
 		for i := range in.Entries {
 			entry := &in.Entries[i]
-			e.Attempt(entry.Stream).Raise(Window, entry.K)
+			e.Attempt(entry.Stream).Raise(Window, entry.K) // K is the index of the entry's window.
 			e.Attempt(entry.Stream).show(LastEntry, entry.Final)
 		}
 	case *protocol.Marks:
@@ -117,7 +118,7 @@ func (e *Evidence) receivedMark(m *protocol.Mark) {
 	c.Raise(HasEntry, int64(m.Durable))
 	c.show(HasAllEntries, m.Ended)
 	c.show(Closed, m.Closed)
-	if m.Want > 0 {
+	if m.Want > 0 { // The gate asks for entries to be sent again.
 		c.changes++
 	}
 }
@@ -148,7 +149,7 @@ func (e *Evidence) notified(m wire.Message, err error) {
 			c := e.Attempt(report.Entries[i].Stream)
 			c.changes++
 			if !errors.Is(err, core.ErrDefinite) { // after a definite error, the entry's number is reused
-				c.Raise(Sent, int64(report.Entries[i].N))
+				c.Raise(Sent, int64(report.Entries[i].N)) // N is the number of the entry.
 			}
 		}
 	}
@@ -203,12 +204,13 @@ func (e *Evidence) returned(c Call) {
 // managerResponded records a manager's response to a worker, unless that manager has been replaced.
 func (e *Evidence) managerResponded(c Call, isLeaving bool) {
 	reply := c.Reply.(*protocol.ManagerReply)
+	// Unknown says that the manager does not know the worker.
 	if c.Err != nil || reply.Unknown || reply.GateBoot == e.gateBoot && reply.Term < e.term {
 		return
 	}
 	e.gateBoot, e.term = reply.GateBoot, reply.Term
 	e.Leader.Raise(Acknowledged, int64(c.Sent))
-	e.Leader.show(Dismissed, isLeaving && !reply.Assigned)
+	e.Leader.show(Dismissed, isLeaving && !reply.Assigned) // Assigned: the worker still has allocated cores.
 	if reply.NoGate {
 		e.Leader.Raise(WithoutGate, int64(c.Sent))
 	}

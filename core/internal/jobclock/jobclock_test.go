@@ -51,8 +51,8 @@ func TestARightClockIsKeptAndAWrongOneIsCorrected(t *testing.T) {
 // A gate of an earlier release sends no Reading, which is the time of the job's clock at a heartbeat.
 func TestWithoutAReadingTheWallClockIsUsed(t *testing.T) {
 	var trips RoundTrips
-	ofOlderGate := trips.Bounds(Reading{}, 5)
-	clock, ahead := trips.Bounds(ofOlderGate.Read(Arrival{3, 4}), 7).Correct(epoch, 7, 0)
+	withoutReading := trips.Bounds(Reading{}, 5)
+	clock, ahead := trips.Bounds(withoutReading.Read(Arrival{3, 4}), 7).Correct(epoch, 7, 0)
 	require.Equal(t, epoch, clock.At(7))
 	require.Zero(t, ahead)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-func TestWasteReportsPollingAndUncancelledTimeouts(t *testing.T) {
+func TestRecorderReportsPollingAndUncancelledTimeouts(t *testing.T) {
 	wait := func(d time.Duration) func(core.Env) {
 		return func(env core.Env) {
 			signal := env.NewSignal()

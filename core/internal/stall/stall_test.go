@@ -15,7 +15,7 @@ func at(ms int) core.Instant { return core.Instant(time.Duration(ms) * time.Mill
 // the process was stalled within a time span. All times here are in milliseconds.
 func TestOverlap(t *testing.T) {
 	var log Log
-	require.Zero(t, log.Overlap(at(0), at(9000)), "nothing watches")
+	require.Zero(t, log.Overlap(at(0), at(9000)), "no stall is known before the first beat")
 	for _, ms := range []int{0, 50, 190, 240, 6240, 6290, 6340, 7340, 7390} {
 		log.Beat(at(ms), 50*time.Millisecond)
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // Between returns the user-milliseconds of a plan, or part of a plan, between two elapsed times. Nothing is planned
-// while the plan is paused. The result is 0 unless the plan is Uncounted.
+// while the plan is paused. The result is 0 unless the plan is Uncounted: it has users, but no number of iterations.
 func Between(plan load.Plan, from, to time.Duration) (sum uint64) {
 	if !plan.Uncounted() {
 		return 0

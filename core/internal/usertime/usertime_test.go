@@ -30,5 +30,5 @@ func TestBetween(t *testing.T) {
 	require.EqualValues(t, 150_000, Between(plan, 0, 40*s))
 
 	plan.Iterations = 3
-	require.Zero(t, Between(plan, 0, 40*s), "its iterations are counted")
+	require.Zero(t, Between(plan, 0, 40*s), "a plan with fixed iterations has no user time")
 }

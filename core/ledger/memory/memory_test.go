@@ -57,6 +57,7 @@ func TestAFailedWriteMayHaveHadAnEffect(t *testing.T) {
 		err     error
 		records int
 	}{
+		// Faults are rates per 1,000 writes, so every write has the fault.
 		{Faults{Failed: 1000}, ErrFailed, 0},
 		{Faults{Unacknowledged: 1000}, ErrFailed, 1},
 		{Faults{Full: 1000}, ledger.ErrFull, 0},

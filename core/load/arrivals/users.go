@@ -20,7 +20,7 @@ type users struct {
 	do  func(Arrival) // runs one iteration
 
 	all     sync.WaitGroup
-	work    []chan load.Turn // a channel for each user; only pace changes the slice
+	work    []chan load.Turn // a channel for each user, whose Turns are its iterations; only pace changes the slice
 	changed chan struct{}    // a user waits for pace, or has ended
 
 	mu       sync.Mutex  // guards the fields below, and the calls of Assignment.Gate

@@ -191,7 +191,7 @@ func (n *nesting) read(part []byte) {
 	}
 }
 
-// add checks a block of rows, and adds it to the index.
+// add checks a block of rows, and adds it to the index, which is encoded in table.Packed.
 func (x *indexer) add(block []byte) error {
 	text := string(block)
 	if !utf8.ValidString(text) {
@@ -249,6 +249,7 @@ func (x *indexer) finish() (rows.Table, error) {
 	}
 	file := &x.table.File
 	file.Separator, file.Width = uint64(x.layout.separator), uint64(x.layout.width)
+	// File.Places has the index of each column's value in a row. File.Commas lists the columns with decimal commas.
 	for _, place := range x.layout.kept {
 		file.Places = append(file.Places, uint64(place))
 	}

@@ -102,7 +102,7 @@ func TestAWorkerNeedsTheSameFile(t *testing.T) {
 		"copy it to each worker, and start the workers with --data-files FOLDER")
 	_, err = datafile.Open(&table, datafile.Folder(t.TempDir()))
 	require.ErrorIs(t, err, os.ErrNotExist)
-	opened, err := datafile.Open(&table, datafile.Anywhere)
+	opened, err := datafile.Open(&table, datafile.Anywhere) // Anywhere allows the file's original path
 	require.NoError(t, err)
 	defer opened.Close()
 	require.NoError(t, os.WriteFile(path, []byte("id\n"+strings.Repeat("2\n", 5000)), 0o600))
@@ -113,5 +113,5 @@ func TestAWorkerNeedsTheSameFile(t *testing.T) {
 	require.ErrorIs(t, err, datafile.ErrChanged)
 	table.File.Path = `C:\data\..\..\users.csv`
 	_, err = datafile.Open(&table, datafile.Folder(filepath.Dir(path)))
-	require.ErrorIs(t, err, datafile.ErrChanged, "only its name counts")
+	require.ErrorIs(t, err, datafile.ErrChanged, "only the base name of the path is looked up in the folder")
 }

@@ -50,7 +50,7 @@ func parseJSON(text string) (*File, error) {
 		return nil, errorAt(lineOf(decoder.InputOffset()),
 			"text after the array: must be one array, or an object a line")
 	}
-	file := &File{HasTitles: true}
+	file := &File{HasTitles: true} // the columns have names
 	for name := range known {
 		file.Columns = append(file.Columns, name)
 	}
@@ -58,7 +58,7 @@ func parseJSON(text string) (*File, error) {
 	for _, name := range file.Columns {
 		isText := func(object map[string]json.RawMessage) bool { return bytes.HasPrefix(object[name], []byte(`"`)) }
 		if !slices.ContainsFunc(objects, isText) {
-			file.JSON = append(file.JSON, name)
+			file.JSON = append(file.JSON, name) // the columns without string values
 		}
 	}
 	for _, object := range objects {

@@ -101,11 +101,12 @@ func newIndexed(table *rows.Table, file *os.File) (*indexed, error) {
 	x := &indexed{file: file, table: table, layout: layout{
 		separator: rune(table.File.Separator), columns: table.Columns, width: int(table.File.Width),
 	}}
+	// File.Places has the index of each column's value in a row.
 	for _, place := range table.File.Places {
 		x.layout.kept = append(x.layout.kept, int(place))
 	}
 	row, offset := uint64(0), table.File.Start
-	for index := table.Packed; len(index) > 0; {
+	for index := table.Packed; len(index) > 0; { // Packed has the size, row count and checksum of each block.
 		size, n := binary.Uvarint(index)
 		count, m := binary.Uvarint(index[max(n, 0):])
 		if n <= 0 || m <= 0 || len(index) < n+m+4 || size > table.File.Size || count > table.Count {
@@ -169,7 +170,7 @@ func (x *indexed) read(b block) ([][]string, error) {
 		if out[i], err = x.layout.values(r); err != nil {
 			return nil, err
 		}
-		for _, column := range x.table.File.Commas {
+		for _, column := range x.table.File.Commas { // the columns whose numbers have decimal commas
 			if column < uint64(len(out[i])) {
 				out[i][column] = withPoint(out[i][column])
 			}

@@ -22,19 +22,20 @@ func DialAllowed(rules *targets.Rules) func(ctx context.Context, network, addres
 	return dialSpread(rules, netdial.Lookup, nil)
 }
 
-// dialSpread is like DialAllowed, but also takes the resolver, and a function for netdial.Dialer.Skipped.
+// dialSpread is like DialAllowed, but also takes the resolver, and a function that is called with each address that is
+// skipped because connecting to it has failed.
 func dialSpread(
 	rules *targets.Rules, lookup func(context.Context, string) ([]string, error), skipped func(string, error),
 ) dialer {
 	spread := &netdial.Dialer{Skipped: skipped}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
-		var only net.Dialer
+		var checked net.Dialer
 		if rules != nil {
 			host, _, err := net.SplitHostPort(address)
 			if err != nil {
 				return nil, err
 			}
-			only.Control = func(_, resolved string, _ syscall.RawConn) error {
+			checked.Control = func(_, resolved string, _ syscall.RawConn) error {
 				to, err := netip.ParseAddrPort(resolved)
 				if err != nil {
 					return err
@@ -43,13 +44,13 @@ func dialSpread(
 			}
 		}
 		if network != "tcp" {
-			return only.DialContext(ctx, network, address)
+			return checked.DialContext(ctx, network, address)
 		}
 		addresses, err := lookup(ctx, address)
 		if err != nil {
 			return nil, err
 		}
-		return spread.Dial(ctx, addresses, only.DialContext)
+		return spread.Dial(ctx, addresses, checked.DialContext)
 	}
 }
 

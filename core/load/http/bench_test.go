@@ -86,8 +86,8 @@ func BenchmarkRate(b *testing.B) {
 	})
 }
 
-// loop sends b.N requests in all, each sender as fast as it can. Each sender calls join once, for its send function.
-func loop(b *testing.B, join func() func(arrivals.Arrival)) {
+// loop sends b.N requests in all, each sender as fast as it can. Each sender calls newSend once.
+func loop(b *testing.B, newSend func() func(arrivals.Arrival)) {
 	var left atomic.Int64
 	left.Store(int64(b.N))
 	b.ReportAllocs()
@@ -95,7 +95,7 @@ func loop(b *testing.B, join func() func(arrivals.Arrival)) {
 	var all sync.WaitGroup
 	for range senders {
 		all.Go(func() {
-			send := join()
+			send := newSend()
 			for left.Add(-1) >= 0 {
 				send(arrivals.Arrival{})
 			}

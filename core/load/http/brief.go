@@ -22,7 +22,7 @@ type brief struct {
 // Answer.parseHeader.
 func (b *brief) keepIn(got *Answer) {
 	text := bytes.Clone(b.text)
-	got.head, got.Body, got.Whole = text[:b.head], text[b.head:], true
+	got.head, got.Body, got.Whole = text[:b.head], text[b.head:], true // Whole: the body is not truncated
 	if b.isEncoded {
 		got.parseHeader()
 	}

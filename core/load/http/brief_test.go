@@ -23,7 +23,7 @@ func checkBrief(t *testing.T, answer string) (taken bool) {
 	before := brief.Buffered()
 	got, taken := takeBrief(brief, 1000, func(int) bool { return false })
 	if !taken {
-		require.Equal(t, before, brief.Buffered(), "something was taken")
+		require.Equal(t, before, brief.Buffered(), "the fast path has consumed a response that it declined")
 		return false
 	}
 	full := bufio.NewReader(strings.NewReader(answer))

@@ -60,7 +60,7 @@ func detach(from carrier, body io.Reader, timeout time.Duration, got *Answer) *d
 		d.body, d.timeout = d.on.reader, 0
 	}
 	d.on.finishWriting()
-	d.on.tcp.report(&got.Sample)
+	d.on.tcp.report(&got.Sample)      // adds the transferred bytes to the sample
 	_ = d.on.SetDeadline(time.Time{}) // an error will show when reading
 	return d
 }

@@ -38,6 +38,7 @@ type condition struct {
 func newChecks(of []load.Check) *checks {
 	c := &checks{}
 	for _, k := range of {
+		// Written is the original check, before its placeholders were filled in. It is nil if the check has none.
 		ready := condition{Check: k, failure: k.Failure(), anyValue: cmp.Or(k.Written, &k).Want == ""}
 		var err error
 		switch k.Kind {
@@ -102,6 +103,7 @@ func isFilled(k load.Check) bool { return k.Written != nil }
 // judge sets the outcome of a response, and the cause if it does not meet a check.
 func (c *checks) judge(got *Answer) {
 	got.Answered = true
+	// MayBeEarly says that a failure may only mean that the resource is not ready yet, so that polling makes sense.
 	got.MayBeEarly = (got.Status < 400 || got.Status == http.StatusNotFound || c.acceptsStatus(got.Status)) &&
 		!slices.ContainsFunc(c.all, func(k condition) bool { return k.isLate(got) })
 	if got.Status >= 400 && !c.anyStatus {

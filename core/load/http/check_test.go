@@ -81,7 +81,7 @@ func TestAResponseMustMeetItsChecks(t *testing.T) {
 		s := clientFor(t, url+c.path, func(target *load.Target) {
 			target.Checks = []load.Check{c.check}
 			if c.path == "/beyond-max-answer" {
-				target.MaxAnswer = 1000
+				target.MaxAnswer = 1000 // the most bytes of a response that are read
 			}
 		})
 		got := s.client.Do(Call{Request: s.request, Planned: s.client.env.Now()})

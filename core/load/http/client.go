@@ -167,7 +167,7 @@ func (c *Client) do(call *Call, got *Answer) {
 		c.retry(call, got)
 	}
 	got.finishPhases()
-	got.Explain()
+	got.Explain() // attaches the request and its response to the sample, if the recorder wants an example
 }
 
 // exchange sends the request and follows its redirects. It reports whether the last request got a response, and records
@@ -266,6 +266,7 @@ func (c *Client) tryUntilWritten(r *Request, o *origin, deadline *time.Time, fre
 func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
 	got.Status, got.Header, got.Body, got.Whole, got.begun, got.head = 0, nil, nil, false, 0, nil
 	connected := got.Connected
+	// A carrier is an HTTP/1.1 connection, or a stream of an HTTP/2 connection.
 	carrier, f := o.acquire(deadline, fresh, &got.Sample)
 	if f != nil {
 		got.End = c.env.Now()

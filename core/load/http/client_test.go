@@ -30,12 +30,12 @@ func TestTheClientYieldsTheAnswer(t *testing.T) {
 		require.Equal(t, "GET", got.Header.Get("X-Method"))
 		require.Equal(t, want.body, string(got.Body))
 		require.Equal(t, want.whole, got.Whole)
-		require.Equal(t, want.whole, got.Decoded() != nil, "a part cannot be decoded")
+		require.Equal(t, want.whole, got.Decoded() != nil, "only a whole body can be decoded")
 		require.GreaterOrEqual(t, got.End, got.Sent)
 	}
-	require.Equal(t, 1, len(s.origin.idle), "one connection served all")
+	require.Equal(t, 1, len(s.origin.idle), "one connection has served all requests")
 	s.client.config.MaxAnswer = 4
-	require.Equal(t, "0123", string(s.client.Do(Call{Request: s.request, Keep: 9}).Body), "no more is read")
+	require.Equal(t, "0123", string(s.client.Do(Call{Request: s.request, Keep: 9}).Body), "MaxAnswer applies")
 	planned := s.client.env.Now()
 	require.Equal(t, planned, s.client.Do(Call{Request: s.request, Planned: planned}).Planned)
 }
@@ -67,6 +67,7 @@ func TestACookieJarIsUsedInEveryRequest(t *testing.T) {
 		require.Equal(t, stats.OK, answer.Outcome, answer.Cause)
 		require.EqualValues(t, 1, answer.Followed)
 	}
+	// Each line of the log has a request's method, host, path, content type (empty here) and cookies.
 	require.Equal(t, strings.Join([]string{
 		"GET h /  lang=en; sid=0", "GET h /home  lang=en; sid=1",
 		`GET h /  lang=en; sid="2 3"`, "GET h /home  lang=en; sid=1",

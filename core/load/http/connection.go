@@ -32,8 +32,8 @@ const (
 type connection struct {
 	net.Conn      // the TCP connection, or TLS over it
 	tcp           *counting
-	origin        *origin
-	http2         *shared       // nil with HTTP/1.1
+	origin        *origin       // the server's scheme and address, with its pool of connections
+	http2         *shared       // the state that requests share with HTTP/2; nil with HTTP/1.1
 	reader        *bufio.Reader // borrowed from the pool readers while a response is read
 	readable      func()        // waits until there is something to read, if the system can do so without a buffer
 	writtenBefore uint64        // the bytes written before the present request
@@ -111,12 +111,13 @@ func (c answerReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// send implements carrier.
+// send implements carrier, the interface of what carries one request: an HTTP/1.1 connection or an HTTP/2 stream. It
+// writes the request, reads the header of the response into got, and returns the body.
 func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure) {
 	_ = c.SetDeadline(deadline) // an error will show when writing
 	if c.origin.client.ctx.Err() != nil {
 		// The client is stopping, and SetDeadline may have undone the deadline that Client.interrupt has set.
-		return nil, stopped(false)
+		return nil, stopped(false) // false: nothing of the request was written
 	}
 	c.writtenBefore, c.allowed = c.tcp.written.Load(), maxHeader
 	if err := c.write(r); err != nil && c.tcp.written.Load() == c.writtenBefore {
@@ -142,7 +143,7 @@ func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *fai
 		//nolint:bodyclose // the caller reads it to its end; the connection is ours
 		answer, err := http.ReadResponse(c.reader, &http.Request{Method: r.target.Method})
 		if err != nil {
-			return nil, unanswered(err, true)
+			return nil, unanswered(err, true) // true: a part of the response has arrived
 		}
 		if answer.StatusCode/100 != 1 || answer.StatusCode == http.StatusSwitchingProtocols {
 			c.allowed = unlimited
@@ -154,8 +155,9 @@ func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *fai
 	}
 }
 
-// takeBrief is the fast path for a simple response that has arrived as a whole: see the function takeBrief. It sets the
-// status, and the body if that is kept. It returns false for any other response.
+// takeBrief is the fast path for a simple response that has arrived as a whole; the function takeBrief parses it. It
+// sets the status, and the body if the caller wants some bytes of it (got.keep). It returns false for any other
+// response.
 func (c *connection) takeBrief(r *Request, got *Answer) bool {
 	limit := r.maxAnswer(c.origin.client.config.MaxAnswer)
 	if got.keep > 0 {

@@ -123,9 +123,9 @@ func (c *Client) dialTCP(ctx context.Context, address string, to *stats.Phases) 
 	begun := c.env.Now() // without a name to look up, connecting begins at once
 	tcp, err := c.Dial(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		DNSDone: func(httptrace.DNSDoneInfo) {
-			looking := begun
+			lookupBegan := begun
 			begun = c.env.Now()
-			to.Lookup += begun.Sub(looking)
+			to.Lookup += begun.Sub(lookupBegan)
 		},
 	}), "tcp", address)
 	var unknown *net.DNSError

@@ -116,6 +116,7 @@ var errEnough = errors.New("enough requests were sent")
 // runUntil runs an assignment until at least n requests have been released, however long that takes.
 func runUntil(t *testing.T, n int, a load.Assignment, b *book) {
 	a.Plan.Duration, a.Drain = time.Hour, load.MaxDrain
+	// The engine calls Gate before each burst of requests, and stops if it returns an error.
 	a.Gate = func() error {
 		if b.released >= n {
 			return errEnough
@@ -185,7 +186,7 @@ func TestLatencyCountsFromThePlannedTimeDuringAStall(t *testing.T) {
 	check(t, a, b)
 	require.Equal(t, [5]int{100, 0, 0}, b.outcomes())
 	for _, s := range b.samples {
-		require.GreaterOrEqual(t, s.Measured().Latency, openedAt.Sub(s.Planned), "the stall hid itself")
+		require.GreaterOrEqual(t, s.Measured().Latency, openedAt.Sub(s.Planned), "the latency omits the stall")
 	}
 }
 
@@ -292,7 +293,7 @@ func TestContextEndsEverythingAtOnceWithoutDrain(t *testing.T) {
 	require.Equal(t, stopped, b.released, "released after the context had ended")
 	ended := b.outcomes()
 	require.Equal(t, stopped, ended[stats.Interrupted]+ended[stats.NotSent],
-		"each was sent, or caught while connecting")
+		"each request was interrupted in flight, or stopped while connecting")
 	require.LessOrEqual(t, int(received.Load()), ended[stats.Interrupted])
 }
 
@@ -320,9 +321,10 @@ func TestContextEndsTheWaitForTheLastResponses(t *testing.T) {
 			cancel()
 		}
 	}
-	require.NoError(t, run(t, ctx, assignment(url, 1000, 20*time.Millisecond), b), "all had been let go")
+	require.NoError(t, run(t, ctx, assignment(url, 1000, 20*time.Millisecond), b), "all were released")
 	ended := b.outcomes()
-	require.Equal(t, 20, ended[stats.Interrupted]+ended[stats.NotSent], "each was sent, or caught while connecting")
+	require.Equal(t, 20, ended[stats.Interrupted]+ended[stats.NotSent],
+		"each request was interrupted in flight, or stopped while connecting")
 }
 
 func TestAnErrorOfAssignmentGateStopsTheRun(t *testing.T) {

@@ -49,7 +49,7 @@ func (a *Answer) Explain() {
 	}
 }
 
-// describe returns the latest request, and its response.
+// describe returns the latest request, and its response. Content.Cut marks a body that is truncated.
 func (a *Answer) describe() stats.Exchange {
 	r := a.sent
 	shown := *r.url

@@ -18,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// explained sends 20 requests and returns their tally, with the examples of failures that a worker would report.
-func explained(t *testing.T, target load.Target) stats.Tally {
+// sendAndTally sends 20 requests and returns their tally, with the examples of failures that a worker would report.
+func sendAndTally(t *testing.T, target load.Target) stats.Tally {
 	t.Helper()
 	a := assignment(target.URL, 200, 100*time.Millisecond)
 	target.Timeout = a.Target.Timeout
@@ -43,7 +43,7 @@ func TestTheFirstFailuresOfACauseHaveTheirResponses(t *testing.T) {
 		_, _ = io.WriteString(out, `{"error": "bad password `+r.Header.Get("X-Key")+`"}`)
 		out.Close()
 	})
-	sum := explained(t, load.Target{
+	sum := sendAndTally(t, load.Target{
 		Method: "POST", URL: url + "/login?a=1", Body: []byte("name=ann"),
 		Headers: []load.Header{{Name: "Authorization", Value: "Bearer abc"}, {Name: "X-Key", Value: "k7f3a9"}},
 		Secrets: []load.Value{{Name: "secrets.KEY", Value: "k7f3a9"}},
@@ -85,7 +85,7 @@ func TestAResponseThatFailsACheckIsKeptAsAnExample(t *testing.T) {
 	for _, check := range []load.Check{
 		{Kind: load.CheckBody, Want: "in stock"}, {Kind: load.CheckHeader, Name: "X-Version", Want: "8"},
 	} {
-		sum := explained(t, load.Target{Method: "GET", URL: url, Checks: []load.Check{check}})
+		sum := sendAndTally(t, load.Target{Method: "GET", URL: url, Checks: []load.Check{check}})
 		require.Len(t, sum.Failures, stats.MaxFailuresOfCause, check.Failure())
 		f := sum.Failures[0]
 		require.Equal(t, check.Failure(), f.Cause.Name)
@@ -101,7 +101,7 @@ func TestAFailureBeforeAnyResponseSaysWhatIsKnown(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	l.Close()
-	sum := explained(t, load.Target{Method: "GET", URL: "http://" + l.Addr().String() + "/x"})
+	sum := sendAndTally(t, load.Target{Method: "GET", URL: "http://" + l.Addr().String() + "/x"})
 	require.Len(t, sum.Failures, stats.MaxFailuresOfCause)
 	f := sum.Failures[0]
 	require.Equal(t, causeRefused, f.Cause.Name)
@@ -164,7 +164,7 @@ func TestPhasesAddUp(t *testing.T) {
 		server.StartTLS()
 		defer server.Close()
 		url := strings.Replace(server.URL, "127.0.0.1", "localhost", 1)
-		sum := explained(t, load.Target{Method: "GET", URL: url, Redirects: 1, Insecure: true, Version: version})
+		sum := sendAndTally(t, load.Target{Method: "GET", URL: url, Redirects: 1, Insecure: true, Version: version})
 		require.EqualValues(t, 20, sum.Counts.OK)
 		p := sum.Measures.Phases
 		require.NotNil(t, p)
@@ -194,13 +194,15 @@ func TestARequestOverAKeptConnectionHasNoPhaseOfConnecting(t *testing.T) {
 	require.Positive(t, second.Phases.FirstByte)
 }
 
+// Explain attaches the request and its response, an Exchange, to a sample if the recorder in the field exchanges wants
+// an example of the sample's outcome.
 func TestExplainKeepsTheExchangeAfterTheOutcomeChanges(t *testing.T) {
 	request, err := NewRequest(load.Target{Method: "GET", URL: "http://shop.example/cart"})
 	require.NoError(t, err)
 	a := Answer{Sample: load.Sample{Status: 200}, Header: http.Header{}, Body: []byte("empty"), Whole: true}
 	a.sent, a.exchanges = request, new(load.Tally)
 	a.Explain()
-	require.Nil(t, a.Exchange, "a tally wants failures only")
+	require.Nil(t, a.Exchange, "a tally keeps examples only of failures")
 	a.Outcome, a.Cause = stats.Failed, "no value"
 	a.Explain()
 	require.NotNil(t, a.Exchange)

@@ -80,7 +80,8 @@ func (e *Extractor) WhyNot(got Answer, name string) error {
 	return fmt.Errorf("no value for %q in a response with %d bytes", name, len(got.Body))
 }
 
-// from returns the value in a response. An error says why its body cannot be searched.
+// from returns the value in a response. An error says why its body cannot be searched. If w.Random is set, got.Pick, a
+// random number in [0, 1), selects among several values.
 func (w *extraction) from(document *document) (value load.Value, ok bool, err error) {
 	got := document.answer
 	var text []byte

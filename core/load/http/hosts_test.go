@@ -61,7 +61,7 @@ func TestAHostCanHaveAnotherAddress(t *testing.T) {
 	require.NoError(t, err)
 	defer client.Close()
 	require.ErrorContains(t, client.CheckTarget(t.Context(), request), "127.0.0.1 is not allowed",
-		"the name is allowed, but not what the job takes for it")
+		"the name is allowed, but not the address to which Resolve maps it")
 }
 
 // The redirects resemble a single sign-on: to another host, which sets a cookie, and back.

@@ -160,7 +160,8 @@ func (s *shared) isSilent() bool {
 }
 
 // join reserves a stream for one request, or returns nil if none is free. After a request has timed out on a silent
-// connection, no request joins the connection until it receives something.
+// connection, no request joins the connection until it receives something. A carrier is what carries one request: here
+// a stream, and in HTTP/1.1 a connection.
 func (s *shared) join() carrier {
 	if s.isSilent() || s.silent.before || int64(s.active) >= s.limit.Load() {
 		return nil

@@ -66,7 +66,7 @@ func TestLongHeadersAndBodiesShareAnHTTP2Connection(t *testing.T) {
 		})
 	}
 	all.Wait()
-	require.Len(t, one.origin.shared, 1)
+	require.Len(t, one.origin.shared, 1) // the origin's HTTP/2 connections
 }
 
 func TestAnHTTP2StreamThatEndsEarlyLeavesItsConnectionUsable(t *testing.T) {
@@ -199,7 +199,7 @@ func TestAnHTTP2ConnectionIsReplacedBeforeItsIDsRunOut(t *testing.T) {
 // A target stops sending when the window of the connection is used up.
 func TestTheWindowOfAnHTTP2ConnectionIsExtended(t *testing.T) {
 	var out bytes.Buffer
-	s := &shared{framer: http2.NewFramer(&out, &out)}
+	s := &shared{framer: http2.NewFramer(&out, &out)} // an HTTP/2 connection
 	s.consumed = ownWindow/4 - 1
 	require.NoError(t, s.framer.WriteData(9, false, []byte("ok")))
 	frame, err := s.framer.ReadFrame()

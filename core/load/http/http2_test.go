@@ -47,9 +47,10 @@ func TestASilentHTTP2ConnectionIsReplaced(t *testing.T) {
 	one.request.target.Timeout = time.Minute
 	require.Equal(t, load.Sample{Status: 200}, one.exchange())
 	require.EqualValues(t, 2, s.connections.Load())
+	// origin.shared has the HTTP/2 connections. Pretend that the first one has been silent for long.
 	one.origin.shared[0].silent.since = time.Now().Add(-2 * maxSilence)
 	require.Equal(t, load.Sample{Status: 200}, one.exchange())
-	require.Len(t, one.origin.shared, 1, "the silent one is closed")
+	require.Len(t, one.origin.shared, 1, "the silent connection must be closed")
 }
 
 func TestASlowHTTP2ConnectionIsKept(t *testing.T) {

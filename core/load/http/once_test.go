@@ -77,7 +77,7 @@ func (s *single) exchange() load.Sample {
 // certainly not processed: it is sent again, once, and counted.
 func TestARequestThatCrossesTheEndOfItsConnectionIsSentAgain(t *testing.T) {
 	if !canInspect { // Only some platforms show whether the target has acknowledged a request's bytes.
-		t.Log("nobody can tell on this system")
+		t.Log("this system does not show whether the target has acknowledged a request")
 		return
 	}
 	var received atomic.Int64
@@ -102,7 +102,7 @@ func TestARequestThatCrossesTheEndOfItsConnectionIsSentAgain(t *testing.T) {
 // Resent counts requests, so it must not count an attempt that got no connection.
 func TestARequestThatCouldNotBeSentAgainIsNotCountedAsResent(t *testing.T) {
 	if !canInspect {
-		t.Log("nobody can tell on this system")
+		t.Log("this system does not show whether the target has acknowledged a request")
 		return
 	}
 	closed := make(chan struct{}, 1)
@@ -177,7 +177,7 @@ func TestConnectionsNearTheirIdleTimeoutAreNotUsed(t *testing.T) {
 	require.NotNil(t, take())
 	idle(31 * time.Minute)
 	require.Nil(t, take())
-	require.Len(t, o.idle, 1, "it stays, to show when it is closed")
+	require.Len(t, o.idle, 1, "the connection is kept, to learn when the target closes it")
 	idle(119*time.Minute, 40*time.Minute)
 	require.Nil(t, take())
 	idle(121*time.Minute, 40*time.Minute)
@@ -267,7 +267,7 @@ func TestAStreamThatTheTargetRefusedIsSentAgain(t *testing.T) {
 	b := &book{}
 	require.NoError(t, run(t, t.Context(), a, b))
 	sum := counted(b).Counts
-	require.EqualValues(t, b.released, sum.OK)
+	require.EqualValues(t, b.released, sum.OK) // released counts the arrivals that were started
 	require.Equal(t, sum.OK, sum.Resent)
 }
 
@@ -304,7 +304,7 @@ func TestARequestIsSentAgainAsOftenAsNetHTTPDoes(t *testing.T) {
 			received.Store(0)
 			if refused == 2 {
 				want = load.Sample{Outcome: stats.Failed, Cause: name}
-				require.Equal(t, want, one.exchange(), "not after its timeout")
+				require.Equal(t, want, one.exchange(), "a request is not sent again after its timeout")
 			}
 		}
 	}

@@ -35,7 +35,7 @@ func provided(t *testing.T, url string, provides ...load.Provide) map[string]str
 	a.Provided = func(v load.Value) {
 		mu.Lock()
 		defer mu.Unlock()
-		require.NotContains(t, found, v.Name, "told twice")
+		require.NotContains(t, found, v.Name, "the value was provided twice")
 		found[v.Name] = v.Value
 	}
 	b := &book{}

@@ -147,6 +147,6 @@ func TestBytesBeyondTheContentLengthAreNotTheNextResponse(t *testing.T) {
 	})
 	s := testClient(t, url)
 	for range 3 {
-		require.Equal(t, load.Sample{Status: 200}, s.exchange())
+		require.Equal(t, load.Sample{Status: 200}, s.exchange()) // sends one request
 	}
 }

@@ -86,7 +86,7 @@ func TestTheConnectionLimitIsNotExceeded(t *testing.T) {
 			all.Go(func() { require.Equal(t, load.Sample{Status: 200}, s.exchange()) })
 		}
 		all.Wait()
-		s.origin.mu.Lock()
+		s.origin.mu.Lock() // origin is the pool of connections to the server.
 		require.LessOrEqual(t, s.origin.open, uint32(maximum))
 		require.Empty(t, s.origin.waiting)
 		s.origin.mu.Unlock()
@@ -128,7 +128,7 @@ func TestTheWaitForAFreeConnectionCountsAsResponseTime(t *testing.T) {
 	answer := <-second
 	require.Equal(t, 200, answer.Status)
 	require.GreaterOrEqual(t, answer.Phases.Connect, pause)
-	require.GreaterOrEqual(t, answer.End.Sub(answer.Sent), pause, "the wait is no generator delay")
+	require.GreaterOrEqual(t, answer.End.Sub(answer.Sent), pause, "the wait counts as response time")
 	require.EqualValues(t, 1, answer.Reused)
 }
 
@@ -145,7 +145,7 @@ func TestAResponseIsReadUpToTargetMaxAnswer(t *testing.T) {
 // target.
 func TestWaitingForAnAnswerNeedsNoBuffer(t *testing.T) {
 	if !canInspect {
-		t.Log("this system cannot wait without one")
+		t.Log("this system cannot wait for data without a read buffer")
 		return
 	}
 	var buffers atomic.Int64

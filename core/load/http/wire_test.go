@@ -52,7 +52,7 @@ func listen(t *testing.T) (url string, requests <-chan string) {
 }
 
 // In these tests, a book records the samples of a run. Its method outcomes counts the requests that were ok, failed,
-// unknown, not sent and interrupted, in this order.
+// unknown, not sent and interrupted, in this order. assignment takes a URL, a rate per second and a duration.
 func TestRequestHasNoExtraHeaders(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -140,7 +140,7 @@ func TestTruncatedResponseIsUnknownUnlessItsStatusFails(t *testing.T) {
 		want = map[int][5]int{200: {0, 0, 5}, 500: {0, 0, 5}}[status]
 		b = &book{}
 		require.NoError(t, run(t, t.Context(), a, b))
-		require.Equal(t, want, b.outcomes(), "an accepted status does not replace the rest of the answer")
+		require.Equal(t, want, b.outcomes(), "a truncated response is unknown even if its status is accepted")
 	}
 }
 

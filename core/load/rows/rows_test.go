@@ -34,7 +34,7 @@ func TestRowsComeOutAsTheyWerePacked(t *testing.T) {
 		require.Equal(t, row[1], got)
 	}
 	_, ok := opened.Value(0, "ünused")
-	require.False(t, ok, "the job does not need it")
+	require.False(t, ok, "a column that the job does not use is not packed")
 	_, ok = opened.Value(3, "pass word")
 	require.False(t, ok)
 }

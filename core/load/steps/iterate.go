@@ -175,7 +175,7 @@ func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 		}
 	}
 	for k := range early {
-		itinerary.Settle(&early[k], it.whole.Outcome)
+		itinerary.Settle(&early[k], it.whole.Outcome) // OK if the step has succeeded in the end
 		it.report(name, early[k], true)
 	}
 	if !ok {

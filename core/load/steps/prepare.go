@@ -62,6 +62,7 @@ func (p *prepared) build() (err error) {
 		filled, _ := p.target.FillIteration(func(string) (string, bool) { return "", false })
 		return p.fix(filled)
 	}
+	// The extractor can be built once only if the selectors of the provided values have no placeholders.
 	if selects := (load.Target{Provide: p.target.Provide}); !selects.ReadsWithValues() {
 		p.extractor, err = newExtractor(p.target.Provide)
 	}

@@ -121,7 +121,7 @@ func TestLaterStepsUseValuesFromEarlierResponses(t *testing.T) {
 	got := run(t, s.session(t, "ann", "b&ob", "cy"), 30, func(v load.Value) {
 		mu.Lock()
 		defer mu.Unlock()
-		require.NotContains(t, values, v.Name, "once in a run")
+		require.NotContains(t, values, v.Name, "once in a run") // each value must be provided only once
 		values[v.Name] = v.Value
 	})
 	require.EqualValues(t, 30, got.Counts.OK, "%v", got.Causes)
@@ -132,13 +132,14 @@ func TestLaterStepsUseValuesFromEarlierResponses(t *testing.T) {
 		require.Equal(t, name, got.Steps[i].Name)
 		require.EqualValues(t, 30, got.Steps[i].Counts.OK)
 	}
+	// Service is the time from the send to the end. Active is the duration of an iteration without its pauses.
 	require.GreaterOrEqual(t, got.Measures.Service.Min(), time.Millisecond, "an iteration includes its pauses")
-	requests := got.InRequests()
+	requests := got.InRequests() // counts requests instead of iterations
 	require.EqualValues(t, 60, requests.Counts.OK)
 	require.EqualValues(t, 60, requests.Counts.Started)
 	require.EqualValues(t, 60, requests.Measures.Latency.Count())
 	require.EqualValues(t, 30, got.Requests.Active.Count())
-	require.Less(t, got.Requests.Active.Min(), got.Measures.Service.Min(), "without the pauses")
+	require.Less(t, got.Requests.Active.Min(), got.Measures.Service.Min(), "active time excludes the pauses")
 	require.Equal(t, "2", values["id"])
 	require.Equal(t, "t-"+values["sid"][2:], values["token"])
 }
@@ -167,7 +168,7 @@ func TestValuesThatMakeARequestInvalidAreNotSent(t *testing.T) {
 	target.Headers = []load.Header{{Name: "X", Value: "${n}"}}
 	table, err := rows.Pack([]string{"n"}, [][]string{{"a\r\nHost: b"}}, nil)
 	require.NoError(t, err)
-	table.Once = true
+	table.Once = true // each row is used at most once
 	target.Iteration = &load.Iteration{Rows: table}
 	got := run(t, target, 2, nil)
 	causes := map[string]uint64{}
@@ -248,7 +249,7 @@ func TestThePauseAfterTheLastStepIsNotPartOfAnIteration(t *testing.T) {
 func TestAUserWhoFailsStillPauses(t *testing.T) {
 	target := newShop(t).session(t, "nobody")
 	target.Iteration.Steps[1].Pause = load.MaxPause
-	require.EqualValues(t, 2, users(t, target, 0).Counts.Failed, "one try each")
+	require.EqualValues(t, 2, users(t, target, 0).Counts.Failed, "each user tries once, and then pauses")
 }
 
 func TestAStepAtAnIntervalRenewsItsValues(t *testing.T) {
@@ -291,12 +292,12 @@ func TestUsersWithoutAValidRequestPause(t *testing.T) {
 	table, err := rows.Pack([]string{"n"}, [][]string{{"a\r\nb"}}, nil)
 	require.NoError(t, err)
 	target.Iteration = &load.Iteration{Rows: table}
-	require.EqualValues(t, 2, users(t, target, 0).Counts.Failed, "one try each, and none in the second after it")
+	require.EqualValues(t, 2, users(t, target, 0).Counts.Failed, "each user tries once, and then pauses for a second")
 }
 
 func TestAFailedStepIsRecordedWithItsRequestAndResponse(t *testing.T) {
 	counted := run(t, newShop(t).session(t, "nobody", "silent"), 2, nil)
-	require.Len(t, counted.Failures, 2, "not again for the iteration")
+	require.Len(t, counted.Failures, 2, "a failed step must not also be recorded for its iteration")
 	causes := map[string]stats.Failure{}
 	for _, f := range counted.Failures {
 		require.Equal(t, "login", f.Step)
@@ -309,5 +310,5 @@ func TestAFailedStepIsRecordedWithItsRequestAndResponse(t *testing.T) {
 
 	phases := counted.InRequests().Measures.Phases
 	require.EqualValues(t, 2, phases.FirstByte.Count())
-	require.Nil(t, counted.Measures.Phases, "an iteration has none")
+	require.Nil(t, counted.Measures.Phases, "only requests have phases, not iterations")
 }

@@ -45,7 +45,7 @@ func readUpload(u *load.Upload, from datafile.Folder) ([]byte, error) {
 	case "":
 		return nil, fmt.Errorf("the file %s has %d MiB, which is too large to be sent with the job: copy it to each "+
 			"worker, and start the workers with --data-files FOLDER", name, (u.Size+1<<20-1)>>20)
-	case datafile.Anywhere:
+	case datafile.Anywhere: // The worker may read files at their original paths.
 		at = u.Path
 	}
 	file, err := os.Open(at)

@@ -63,7 +63,7 @@ func TestOnePlanIsTheSameOnAnyNumberOfWorkers(t *testing.T) {
 	table, err := rows.Pack([]string{"name"}, names, nil)
 	require.NoError(t, err)
 	login := load.Target{Method: "POST", URL: "/login", Body: []byte("${name}")}
-	login.Provide = []load.Provide{{Name: "token", Pointer: "/token"}}
+	login.Provide = []load.Provide{{Name: "token", Pointer: "/token"}} // extracts a value from the response
 	item := load.Target{Method: "POST", URL: "/item", Body: []byte("${name} with ${token}")}
 	// The variants of an iteration: each logs in every time, once logs in once for each user, made sends generated
 	// values, and shuffled takes the rows in a random order.

@@ -83,10 +83,10 @@ func TestAGeneratedClientAndServiceInAWorld(t *testing.T) {
 			_, err = health.Check(ctx, &grpc_health_v1.HealthCheckRequest{Service: "remote"})
 			require.Equal(r, codes.DeadlineExceeded, status.Code(err), "as with grpc-go")
 			_, err = health.Check(ctx, &grpc_health_v1.HealthCheckRequest{Service: strings.Repeat("x", 1<<10)})
-			require.Equal(r, codes.ResourceExhausted, status.Code(err), "a request that is too large is so forever")
+			require.Equal(r, codes.ResourceExhausted, status.Code(err), "a retry cannot help an oversized request")
 
 			_, err = health.List(ctx, &grpc_health_v1.HealthListRequest{})
-			require.Equal(r, codes.Unimplemented, status.Code(err), "as the service says")
+			require.Equal(r, codes.Unimplemented, status.Code(err), "the service does not implement List")
 			_, err = health.Watch(ctx, in)
 			require.Equal(r, codes.Unimplemented, status.Code(err), "there are no streams")
 		})

@@ -141,6 +141,7 @@ func TestAURLWithoutAPortMeansPort80(t *testing.T) {
 
 func TestAResponseThatIsTooLargeIsAnErrorAtOnce(t *testing.T) {
 	simtest.Check(t, func(r *check.Run) {
+		// With sim.Quiet, no task is delayed.
 		w := r.World(sim.Config{Stalls: sim.Quiet(), Network: sim.NetworkConfig{MessageLimit: 1 << 10}})
 		w.AddNode("server", func(env core.Env) {
 			boot(r, env, "server:80", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -28,7 +28,7 @@ type tap struct {
 }
 
 func (c *tap) Write(data []byte) (int, error) {
-	c.log.Request(1, "test", data, 1)
+	c.log.Request(1, "test", data, 1) // The arguments are a connection ID, a client name, the data and a time.
 	c.tracker(slices.Clone(data), true)
 	return c.Conn.Write(data)
 }

@@ -69,7 +69,7 @@ func TestPostgresHasVirtualTime(t *testing.T) {
 	takes(t, time.Second, func() { exec(t, a, "SELECT pg_advisory_lock(1)", "user request") })
 }
 
-func TestPostgresIsAnOrdinaryOne(t *testing.T) {
+func TestPostgresHasItsUsualFeatures(t *testing.T) {
 	db := cluster.New(t).Postgres("db", accounts, cluster.Setting("max_connections", "20"))
 	equal(t, db.Query("SHOW max_connections")[0][0], "20")
 	admin := connect(t, "postgres://postgres:anything@db/postgres")

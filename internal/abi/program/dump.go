@@ -62,7 +62,7 @@ func (g Goroutine) WaitsForMutex() bool { return strings.Contains(g.State, "Mute
 // MakesCalls reports whether package sim/ops has started the goroutine, to call the methods of the type under test.
 func (g Goroutine) MakesCalls() bool {
 	file, _, _ := strings.Cut(g.Origin, ":")
-	return Internal(g.Creator, file)
+	return Internal(g.Creator, file) // whether the function belongs to the harness of sim/ops
 }
 
 // Name names the goroutine by its start and its state.

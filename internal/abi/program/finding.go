@@ -39,6 +39,7 @@ const ReportVariable = "WINDTUNNEL_OPS_REPORT"
 
 // FirstFinding returns the first finding that a process has reported, if there is one.
 func FirstFinding(output []byte) (f Finding, ok bool) {
+	// Each report is a word that names its kind, and a value in JSON.
 	_, err := ReadReports(output, func(word string, value []byte) error {
 		if !ok && word == FindingWord {
 			ok = true

@@ -53,7 +53,7 @@ func TestSimplerRemovesCallsMovesThemToBeforeOrSimplifiesArguments(t *testing.T)
 
 	p, err = Parse("before:Put,Len,Get;Put;Close")
 	require.NoError(t, err)
-	require.Contains(t, textsOf(p.Simpler()), "before:Len;Put;Close", "without a pair that has no effect together")
+	require.Contains(t, textsOf(p.Simpler()), "before:Len;Put;Close", "two calls that may cancel out are removed")
 }
 
 func TestOrdersKeepTheOrderOfEachGoroutinesCalls(t *testing.T) {

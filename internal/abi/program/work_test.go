@@ -7,6 +7,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A program is a generated set of concurrent calls. A process reports its progress in its output, and each report
+// begins with a keyword: BeginsWord when a program begins, ConcurrentWord when its concurrent runs begin, FindingWord
+// for a failure, and DoneWord at the end.
 func TestLastBegunNamesTheProgramThatCrashedItsProcess(t *testing.T) {
 	var out bytes.Buffer
 	r := Reporter{&out}

@@ -8,7 +8,7 @@ import (
 )
 
 // involved is the kind of log entry whose text is an Operation, as JSON. Its number only has to differ from the other
-// kinds.
+// kinds, such as Held.
 const involved Kind = Held + 48
 
 // Operation is a request of a workload that is involved in the workload's failure.

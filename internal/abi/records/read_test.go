@@ -39,7 +39,7 @@ func TestEntriesThatAreCutOffAreAnError(t *testing.T) {
 
 func TestCrashesAreDistinguishedFromExits(t *testing.T) {
 	require.False(t, Log{Entries: []Entry{{Kind: Exit}}}.Crashed())
-	require.False(t, Log{Dump: "SIGQUIT: quit\n"}.Crashed(), "the host has sent it")
+	require.False(t, Log{Dump: "SIGQUIT: quit\n"}.Crashed(), "a SIGQUIT from the host is no crash")
 	require.True(t, Log{Dump: "panic: SIGQUIT: quit\n"}.Crashed())
 	require.True(t, Log{Race: []Frame{{}}}.Crashed())
 }

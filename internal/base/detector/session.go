@@ -33,6 +33,7 @@ var (
 
 // Begin waits until no other session is open. The detector then forgets all earlier accesses.
 func Begin(config Config) (*Session, error) {
+	// This package accesses the detector's private data structures, so it first checks their memory layout.
 	layout.once.Do(func() { layout.err = checkLayout() })
 	if layout.err != nil {
 		return nil, layout.err

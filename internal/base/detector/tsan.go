@@ -21,7 +21,8 @@ type thread struct {
 	id         uint32
 }
 
-// ignoreAccesses is the bit of fastState that __tsan::ThreadIgnoreBegin sets.
+// ignoreAccesses is the bit of fastState that __tsan::ThreadIgnoreBegin sets. A goroutine is hidden while the bit is
+// set: the detector then ignores its accesses and its synchronization.
 const ignoreAccesses = 1 << 31
 
 //go:norace

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Mark returns the line that an output gets in place of a number of dropped writes.
 func TestABlockedOutputDropsLogsButNotTheResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var q Queue
@@ -19,8 +20,8 @@ func TestABlockedOutputDropsLogsButNotTheResult(t *testing.T) {
 		for _, text := range []string{large, "a\n", "b\n", "c\n"} {
 			fmt.Fprint(w, text)
 		}
-		q.Flush() // Flush gives up on the blocked output
-		q.KeepAll()
+		q.Flush()   // Flush gives up on the blocked output
+		q.KeepAll() // from now on, nothing is dropped, and Flush waits without a limit
 		fmt.Fprint(w, "result\n")
 		go func() {
 			q.Flush()

@@ -184,11 +184,11 @@ func resolve(path string) string {
 func Same(a, b string) bool {
 	a, b = resolve(a), resolve(b)
 	first, err := os.Stat(a)
-	second, missing := os.Stat(b)
-	if err == nil && missing == nil {
+	second, errB := os.Stat(b)
+	if err == nil && errB == nil {
 		return os.SameFile(first, second)
 	}
 	a, err = filepath.Abs(a)
-	b, missing = filepath.Abs(b)
-	return err == nil && missing == nil && a == b
+	b, errB = filepath.Abs(b)
+	return err == nil && errB == nil && a == b
 }

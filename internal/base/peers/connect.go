@@ -40,7 +40,7 @@ func (t *Table[C]) GreetDialled(id uint64, name string, dial uint64) Greeting[C]
 // Abandon ends a handshake that failed.
 func (t *Table[C]) Abandon(g Greeting[C]) {
 	g.Peer.handshakes--
-	t.hasLosses = true
+	t.hasLosses = true // the table must look for peers that are no longer in use
 }
 
 // Attach ends a handshake and registers its connection. It returns false, and does not register the connection, if a
@@ -94,7 +94,8 @@ func (t *Table[C]) Detach(p *Peer[C], c C) {
 	}
 }
 
-// use makes a connection carry the messages to a peer from now on.
+// use makes a connection carry the messages to a peer from now on. The turn numbers the connections in the order in
+// which they begin to carry messages.
 func (t *Table[C]) use(p *Peer[C], c C) {
 	t.turns++
 	p.current = c

@@ -100,5 +100,5 @@ func TestAHostNameDoesNotProveThatAProcessHasEnded(t *testing.T) {
 	require.False(t, ProvesEnd(id("b", ":1", 2), id("a", ":1", 1)), "a clone")
 	require.False(t, ProvesEnd(id("a", ":2", 2), id("a", ":1", 1)), "another port")
 	require.False(t, ProvesEnd(id("", ":1", 2), id("", ":1", 1)), "an unknown network stack")
-	require.False(t, ProvesEnd("debian :1", "debian :1"), "released managers")
+	require.False(t, ProvesEnd("debian :1", "debian :1"), "IDs in the format of earlier releases")
 }

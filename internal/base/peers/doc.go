@@ -16,5 +16,5 @@
 //
 // [Liveness] decides when a connection is pinged, probed and given up, [Backoff] when an address is dialled again,
 // [Addresses] which address of a name is tried, and [Place] when a process has certainly ended. Package sim uses
-// these if its network is realistic.
+// these if NetworkConfig.Realistic is set.
 package peers

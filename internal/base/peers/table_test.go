@@ -14,7 +14,8 @@ type line struct{ turn uint64 }
 
 func (l *line) TakeTurn(turn uint64) { l.turn = turn }
 
-// accept attaches a connection that a peer has dialled. dial is the number that the peer has given to that dial.
+// accept attaches a connection that a peer has dialled. dial is the number that the peer has given to that dial. Greet
+// records the peer's hello, which precedes Attach.
 func accept(t *testing.T, table *Table[*line], id uint64, name string, dial uint64) (*Peer[*line], *line) {
 	t.Helper()
 	g, c := table.Greet(id, name, dial), new(line)
@@ -50,7 +51,7 @@ func TestALaterDialReplacesTheEarlierOneOfItsSide(t *testing.T) {
 	dialled := new(line)
 	_, ok := table.Attach(table.GreetDialled(1, "a", table.NextDial()), dialled)
 	require.True(t, ok)
-	require.Same(t, first, peer.Current(), "one that is of use stays in use")
+	require.Same(t, first, peer.Current(), "a working connection stays the current one")
 	second := new(line)
 	replaced, ok := table.Attach(table.Greet(1, "a", 2), second)
 	require.True(t, ok)
@@ -59,7 +60,7 @@ func TestALaterDialReplacesTheEarlierOneOfItsSide(t *testing.T) {
 	table.Detach(peer, first) // it ends after it was replaced
 	require.Same(t, second, peer.Current())
 	table.Detach(peer, second)
-	require.Same(t, dialled, peer.Current(), "what is left of the connections is used")
+	require.Same(t, dialled, peer.Current(), "the remaining connection becomes the current one")
 	require.Equal(t, []uint64{1, 2, 3}, []uint64{first.turn, second.turn, dialled.turn})
 }
 
@@ -71,13 +72,13 @@ func TestANameLeadsToItsNewestPeer(t *testing.T) {
 
 	table.Detach(earlier, earlierLine)
 	_, earlierLine = accept(t, table, 1, "twin", 2)
-	require.Same(t, newerLine, table.Find("twin"), "the earlier one has only reconnected")
+	require.Same(t, newerLine, table.Find("twin"), "reconnecting does not make the earlier peer the newest")
 	require.Same(t, earlierLine, table.Find(earlier.Address()))
 	require.Same(t, newerLine, table.Find(newer.Address()))
 
 	table.Detach(newer, newerLine)
-	require.Same(t, earlierLine, table.Find("twin"), "it is the only one")
-	require.Nil(t, table.Find(newer.Address()), "what is meant for one goes to no other")
+	require.Same(t, earlierLine, table.Find("twin"), "the earlier peer is the only connected peer of that name")
+	require.Nil(t, table.Find(newer.Address()), "an address never leads to another peer of the same name")
 	_, newerLine = accept(t, table, 2, "twin", 2)
 	require.Same(t, newerLine, table.Find("twin"))
 }
@@ -101,7 +102,7 @@ func TestPeersAreRememberedWithinABound(t *testing.T) {
 	require.Equal(t, 2, table.Len())
 	table.Detach(kept, c)
 	require.Nil(t, table.Find(core.Address("kept")))
-	require.Len(t, table.destinations, 2, "of the one that is left")
+	require.Len(t, table.destinations, 2, "only the name and the address of the remaining peer")
 	require.Len(t, table.byName, 1)
 }
 
@@ -115,7 +116,7 @@ func TestTheNameOfAPeerDoesNotReplaceTheAddressOfAnother(t *testing.T) {
 	table.Detach(peer, own)
 	table.Detach(other, line)
 	_, line = accept(t, table, 2, string(peer.Address()), 2)
-	require.Nil(t, table.Find(peer.Address()), "it may return")
+	require.Nil(t, table.Find(peer.Address()), "the address stays reserved for its peer, which may reconnect")
 	_, own = accept(t, table, 0x1f, "manager", 2)
 	table.Detach(other, line)
 	require.Same(t, own, table.Find(peer.Address()))

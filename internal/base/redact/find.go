@@ -30,7 +30,8 @@ func credentials(text string, hasRemarks bool) []Field {
 var standIn = regexp.MustCompile(`^(\$\{[\w.|-]+\}|PASSWORD|\*\*\*)$`)
 
 // isCredential reports whether a field holds a credential. at is the syntax in which the field was found: /name/value
-// (asSegment), name=value (asParameter), or "name: value" (inProse), for example.
+// (asSegment), name=value (asParameter), or "name: value" (inProse), for example. A value is opaque if it looks random,
+// and not like a word or a file name.
 func (f Field) isCredential(at place, hasRemarks bool) bool {
 	switch {
 	case at == asSegment:

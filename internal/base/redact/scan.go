@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// This file finds the named values of a text by their punctuation, whatever its format is.
+// This file finds the named values of a text by their punctuation, whatever its format is. The functions percent, form
+// and backslash return the escaping schemes of URLs, forms and quoted strings.
 
 // Field is a value in a text.
 type Field struct {

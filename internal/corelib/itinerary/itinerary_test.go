@@ -17,16 +17,18 @@ var steps = []load.Step{
 	{Name: "cart", Pause: 8 * time.Second},
 }
 
-// When a step fails, the user still waits for the pauses of that step and of the remaining steps.
+// When a step fails, the user still waits for the pauses of that step and of the remaining steps. Failed and Succeeded
+// take the index of a step and the time, and return the pause.
 func TestAFailedIterationKeepsItsPauses(t *testing.T) {
 	u := New(steps)
 	require.Equal(t, 15*time.Second, u.Failed(0, 0, nil))
 	require.Equal(t, 14*time.Second, u.Failed(1, 0, nil))
 	require.Equal(t, 2*time.Second, u.Succeeded(1, 0, nil))
 	u.Succeeded(2, 0, nil)
-	require.Equal(t, 9*time.Second, u.Failed(0, 0, nil), "without the steps that it would not take")
+	require.Equal(t, 9*time.Second, u.Failed(0, 0, nil), "steps that are not due again add no pause")
 }
 
+// Takes reports whether the user would run a step at the given time.
 func TestAStepIsRepeatedAfterItsInterval(t *testing.T) {
 	const sent, minute = core.Instant(time.Hour), core.Instant(time.Minute)
 	u := New(steps)
@@ -39,7 +41,7 @@ func TestAStepIsRepeatedAfterItsInterval(t *testing.T) {
 	require.False(t, u.Takes(2, sent+minute-1))
 	require.True(t, u.Takes(2, sent+minute))
 	u.Failed(2, sent+minute, nil)
-	require.True(t, u.Takes(2, sent+minute+1), "until it succeeds")
+	require.True(t, u.Takes(2, sent+minute+1), "a failed step stays due until it succeeds")
 	u.Succeeded(2, sent+2*minute, nil)
 	require.False(t, u.Takes(2, sent+3*minute-1))
 }

@@ -21,8 +21,8 @@ import (
 type Interim struct {
 	Stream        stats.Stream // a sum has shard 0, and the highest attempt
 	Client, Group string       // who the job belongs to
-	Part          Part
-	Waiting       stats.Steps // how long the requests in flight have waited; see stats.Entry.Waiting
+	Part          Part         // the totals, from window Part.First to window Part.Last
+	Waiting       stats.Steps  // how long the requests in flight have waited; see stats.Entry.Waiting
 }
 
 // Fields implements wire.Message.
@@ -92,6 +92,7 @@ func (t *Totals) WithInterim(sums []Interim) (_ *Totals, used, whole bool) {
 		}
 		old := &next.Parts[i]
 		hasFewer := in.Part.Tally.Counts.Planned() < old.Tally.Counts.Planned()
+		// Windows converts a duration to a number of windows.
 		if in.Part.Last <= old.Last || hasFewer && in.Part.Last-old.Last < Windows(maxStale, t.Window) {
 			continue
 		}

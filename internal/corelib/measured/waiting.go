@@ -11,7 +11,7 @@ import (
 // threshold abort a job before hanging requests time out.
 type Waiting struct {
 	Stream stats.Stream
-	Steps  stats.Steps // as stats.Entry.Waiting
+	Steps  stats.Steps // the waiting times of each step, in the sketch Step.Service
 }
 
 // Fields implements wire.Message.

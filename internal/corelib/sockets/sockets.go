@@ -23,7 +23,8 @@ const spare = 100
 // reserved counts the users of this process that have connections of their own.
 var reserved atomic.Int64
 
-// Users returns how many users of a plan have connections of their own.
+// Users returns how many users of a plan have connections of their own. Only a closed plan has users; other plans have
+// a rate.
 func Users(plan load.Plan, target *load.Target) int64 {
 	if !plan.Closed || !target.OwnConnections {
 		return 0

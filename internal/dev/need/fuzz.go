@@ -12,8 +12,8 @@ const mutatedInputs = 5000
 // AddSeeds adds inputs to the seed corpus of a fuzz target. A long run also gets mutations of them. Unlike the inputs
 // of go test -fuzz, the mutations are the same each time, so a commit that has passed passes again.
 func AddSeeds[T ~string | ~[]byte](f *testing.F, seeds ...T) {
-	mutations := Of(0, mutatedInputs)
-	if RaceDetector { // The fuzzed decoders use one goroutine, so more inputs would find no race.
+	mutations := Of(0, mutatedInputs) // none in a quick run
+	if RaceDetector {                 // The fuzzed decoders use one goroutine, so more inputs would find no race.
 		mutations = 0
 	}
 	for _, input := range slices.Concat(seeds, Mutations(mutations, seeds...)) {

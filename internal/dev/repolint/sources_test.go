@@ -93,8 +93,8 @@ func listFiles(withNestedModules bool) []string {
 	_ = filepath.WalkDir(".", func(name string, entry fs.DirEntry, _ error) error {
 		base := entry.Name()
 		if entry.IsDir() {
-			_, notOurs := os.Stat(filepath.Join(name, "go.mod"))
-			inner := name != "." && notOurs == nil && !withNestedModules
+			_, statErr := os.Stat(filepath.Join(name, "go.mod"))
+			inner := name != "." && statErr == nil && !withNestedModules
 			built := name == "bin" || name == "out"
 			if inner || built || name != "." && strings.HasPrefix(base, ".") && base != ".ci" {
 				return filepath.SkipDir

@@ -60,7 +60,7 @@ func TestResultsAreKeptWithinTheLimits(t *testing.T) {
 	small, err := Open(folder, Limits{Bytes: int64(len(file))}, log)
 	require.NoError(t, err)
 	require.Equal(t, []string{"j1"}, small.jobs())
-	require.FileExists(t, filepath.Join(folder, "notes.json"), "it is no result")
+	require.FileExists(t, filepath.Join(folder, "notes.json"), "a file that is not a result is never deleted")
 	_, _, ok = small.Read("../secret")
 	require.False(t, ok)
 	require.Error(t, small.Add(result("../secret", 0)))

@@ -68,6 +68,8 @@ func AddsUp(r *results.Document) error {
 	equal("the requests", r.Requests, "those of the reconciliation", sum.Sent)
 	equal("the requests", r.Requests, "their outcomes", r.OK+r.Failed+r.Unknown+r.Interrupted)
 	equal("the response times", r.Latency.Count, "the requests that have one", r.OK+r.Failed+r.Unknown)
+	// RefusedSent counts requests that were sent but reported too late to be in the totals. UnknownAtMost bounds the
+	// requests that a lost worker may have sent.
 	planned, workflows := r.Requests+sum.RefusedSent+sum.UnknownAtMost+sum.Missing, uint64(0)
 	for _, n := range r.NotSent {
 		planned += n

@@ -155,9 +155,9 @@ func (t *Tab) Await(expression string) error {
 	}
 }
 
-// Click presses the left button of the mouse on the first element that a CSS selector finds, calls between, and
-// releases the button at the same place.
-func (t *Tab) Click(selector string, between func()) error {
+// Click presses the left button of the mouse on the first element that a CSS selector finds, calls whilePressed,
+// and releases the button at the same place.
+func (t *Tab) Click(selector string, whilePressed func()) error {
 	var x, y float64
 	place, err := t.Eval(fmt.Sprintf(`(e => (e.scrollIntoView({block: "center"}), r = e.getBoundingClientRect(),
 		[r.x + r.width / 2, r.y + r.height / 2]))(document.querySelector(%q))`, selector))
@@ -172,7 +172,7 @@ func (t *Tab) Click(selector string, between func()) error {
 			arguments{"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1})
 	}
 	err = mouse("mousePressed")
-	between()
+	whilePressed()
 	return errors.Join(err, mouse("mouseReleased"))
 }
 

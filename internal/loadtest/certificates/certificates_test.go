@@ -110,6 +110,7 @@ func TestATokenIsForOneRoleAndExpires(t *testing.T) {
 		require.NoError(t, err)
 		_, r, err := newRequest(core.Peer{Name: name, Role: Gate}) // The token decides the role, not the request.
 		require.NoError(t, err)
+		// Wanted is the request for a certificate (PKCS #10), and Proof shows that its sender has the token.
 		r.Claims, r.Proof = token.signed, mac(token.secret, r.Wanted)
 		if change != nil {
 			change(&r)
@@ -186,7 +187,8 @@ func node(t *testing.T, m *Member) core.Endpoint {
 }
 
 // A manager joins at a gate, and a worker at the manager, which knows neither the token nor the key of the worker. Both
-// authenticate their renewals with their current certificates.
+// authenticate their renewals with their current certificates. Life is the lifetime of a node's certificate, and Ends
+// returns the earliest expiry that an operator has to act on.
 func TestNodesJoinAndRenew(t *testing.T) {
 	c := newClock()
 	a := authority(t, c)
@@ -214,8 +216,8 @@ func TestNodesJoinAndRenew(t *testing.T) {
 	require.NoError(t, err)
 	worker := node(t, w)
 
-	require.Equal(t, c.Now().Add(10*Life), w.Ends(), "of its token")
-	require.Equal(t, a.certificate.NotAfter, g.Ends(), "of the authority")
+	require.Equal(t, c.Now().Add(10*Life), w.Ends(), "the expiry of the worker's token")
+	require.Equal(t, a.certificate.NotAfter, g.Ends(), "the expiry of the authority's certificate")
 
 	exchange := func(from, to core.Endpoint, want core.Peer) {
 		require.NoError(t, from.Send(t.Context(), to.Addr(), core.Message{Body: []byte("hello")}))

@@ -49,7 +49,7 @@ func TestNodesJoinAlthoughTheirFirstPeerHangs(t *testing.T) {
 			c := newClock()
 			a, log := authority(t, c), slog.New(slog.DiscardHandler)
 			join := func(role string, via *Member) *Member {
-				text, err := a.NewToken(role, "", Life)
+				text, err := a.NewToken(role, "", Life) // the token lasts as long as a certificate
 				require.NoError(t, err)
 				token, err := ParseToken(text)
 				require.NoError(t, err)

@@ -111,10 +111,10 @@ func chainsOf(chain, trusted []*x509.Certificate, now time.Time) ([][]*x509.Cert
 
 // firstToEnd returns the certificate whose expiry ends the validity of a node's chain. The chain must be valid now.
 func firstToEnd(chain, trusted []*x509.Certificate, now time.Time) (first *x509.Certificate) {
-	ways, _ := chainsOf(chain, trusted, now)
+	chains, _ := chainsOf(chain, trusted, now)
 	byEnd := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
-	for _, way := range ways { // One valid chain is enough, so the longest-lived counts.
-		if ends := slices.MinFunc(way, byEnd); first == nil || ends.NotAfter.After(first.NotAfter) {
+	for _, valid := range chains { // One valid chain is enough, so the longest-lived counts.
+		if ends := slices.MinFunc(valid, byEnd); first == nil || ends.NotAfter.After(first.NotAfter) {
 			first = ends
 		}
 	}

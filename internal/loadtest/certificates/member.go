@@ -153,6 +153,7 @@ func join(ctx context.Context, config Config, t *Token) (*credentials, error) {
 	if err != nil {
 		return nil, err
 	}
+	// r.Wanted is the certificate signing request. Its MAC proves that the node has the token's secret.
 	r.Claims, r.Proof = t.signed, mac(t.secret, r.Wanted)
 	return obtain(ctx, config, key, r, func(c *x509.Certificate) bool {
 		sum := sha256.Sum256(c.Raw)

@@ -32,7 +32,7 @@ func TestWarningsAreRepeatedDailyAndThenHourly(t *testing.T) {
 		}
 	}
 	require.Equal(t, 2+24, warnings)
-	require.True(t, r.isDue(c.Now(), end, "has ended"), "what is new is reported at once")
+	require.True(t, r.isDue(c.Now(), end, "has ended"), "a different warning is due at once")
 	require.False(t, r.isDue(c.Now(), end, "has ended"))
 }
 

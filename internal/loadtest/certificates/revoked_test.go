@@ -36,6 +36,7 @@ func TestRevokedPeersAreRefused(t *testing.T) {
 		require.NoError(t, err)
 		token, err := ParseToken(text)
 		require.NoError(t, err)
+		// Wanted is the certificate request. Proof authenticates it with the secret of the join token.
 		r.Claims, r.Proof = token.signed, mac(token.secret, r.Wanted)
 		_, joining := a.answer(r, revoked)
 		errs := []error{connecting, m.TLS().Recheck(core.Peer{Name: name, Role: Client})}
@@ -49,7 +50,7 @@ func TestRevokedPeersAreRefused(t *testing.T) {
 	for _, err := range try("ann") {
 		require.EqualError(t, err, "the certificate of client ann is revoked")
 	}
-	require.NoError(t, revoked.check(core.Peer{Name: "ann", Role: Worker}), "names are those of a role")
+	require.NoError(t, revoked.check(core.Peer{Name: "ann", Role: Worker}), "only the client ann is revoked")
 
 	write := func(text string) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))

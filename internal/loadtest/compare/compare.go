@@ -66,7 +66,7 @@ func Of(a, b *results.Document) Comparison {
 	if a.HighestRate != nil && b.HighestRate != nil {
 		return Comparison{Lines: []Line{highestLine(a.HighestRate, b.HighestRate)}}
 	}
-	a, b = alike(a, b)
+	a, b = alike(a, b) // both with, or both without, the warm-up in their totals
 	c := Comparison{Lines: lines(Line{}, whole(a), whole(b))}
 	c.Lines = append(c.Lines, iterationLines("", a.Iterations, b.Iterations)...)
 	for i := range a.Workflows {

@@ -127,7 +127,7 @@ func TestPlansAreCompared(t *testing.T) {
 		Differences(a, plan("20/s for 1m", "http://127.0.0.1:80/a")))
 	more := plan("10/s for 1m", "http://127.0.0.1:80/a")
 	more.Plan[0].Planned = 7
-	require.Equal(t, []string{"workflow home: 0 planned requests, then 7"}, Differences(a, more), "in a later stage")
+	require.Equal(t, []string{"workflow home: 0 planned requests, then 7"}, Differences(a, more), "only counts differ")
 	require.Equal(t, []string{"600 and 0 planned requests"}, Differences(&results.Document{Planned: 600}, a))
 }
 

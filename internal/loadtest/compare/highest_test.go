@@ -19,7 +19,7 @@ func TestTwoSearchesAreComparedByTheirHighestRates(t *testing.T) {
 		}
 	}
 	before, after := search(200, 195, 205), search(150, 146, 155)
-	require.Empty(t, Differences(before, after), "the steps have other rates, but the question is the same")
+	require.Empty(t, Differences(before, after), "searches with equal criteria are comparable at different rates")
 	c := Of(before, after)
 	require.Contains(t, c.Text(), "highest_rate  200/s   150/s  -25.0%  -27.7 to -21.8%  worse")
 	const limit = "highest_rate < -5%"

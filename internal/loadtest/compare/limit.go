@@ -93,7 +93,7 @@ func (c Comparison) Judge(limits []Limit) (v Verdict, _ error) {
 
 func (v *Verdict) add(l Limit, lines []*Line) {
 	for _, line := range lines {
-		text := l.Text + ": it is " + line.cells()[2]
+		text := l.Text + ": it is " + line.cells()[2] // the column with the change
 		if len(lines) > 1 {
 			text += " in " + results.OneLine(line.title())
 		}
@@ -125,7 +125,7 @@ func (l Limit) doubt(line *Line) string {
 }
 
 // mayBeExceededByUnanswered reports whether the limit would be exceeded if the requests without a response had the
-// least favorable response times.
+// least favorable response times. line.ranges has the possible values of the figure in each of the two runs.
 func (l Limit) mayBeExceededByUnanswered(line *Line) bool {
 	if line.ranges[0] == nil {
 		return false
@@ -140,7 +140,7 @@ func (l Limit) mayBeExceededByUnanswered(line *Line) bool {
 		factor := ratio / (1 + seen.Value)
 		worst.Low, worst.High = new(float64((1+*seen.Low)*factor)-1), new(float64((1+*seen.High)*factor)-1)
 	}
-	return l.isBeyond(&worst) && (worst.Low == nil || worst.Clear())
+	return l.isBeyond(&worst) && (worst.Low == nil || worst.Clear()) // Clear: statistically significant
 }
 
 // isExceededBy reports whether a change is beyond the limit, and also statistically significant.

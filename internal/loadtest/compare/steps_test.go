@@ -20,7 +20,7 @@ import (
 func journeys(random *rand.Rand, slower float64, workflows ...string) *results.Document {
 	e := outcome.Ending{
 		Result: &protocol.JobResult{State: protocol.JobCompleted},
-		Course: series.New(series.Config{Window: time.Second}),
+		Course: series.New(series.Config{Window: time.Second}), // the job's time series
 	}
 	for _, name := range workflows {
 		e.Result.Workflows = append(e.Result.Workflows, protocol.WorkflowResult{Workflow: name})

@@ -87,7 +87,7 @@ func (l *Line) cells() []string {
 	case highestRate:
 		value = func(v *float64) string { return results.PerSecond(*v) }
 	}
-	cells := []string{value(l.A), value(l.B), "", "", ""}
+	cells := []string{value(l.A), value(l.B), "", "", ""} // A is the figure before, and B after
 	if l.Change == nil {
 		return cells
 	}

@@ -16,6 +16,7 @@ func Undecided(d *results.Document) string {
 	case results.Failed:
 		for _, t := range d.Thresholds {
 			isOfCluster := t.Name == "send_lag_p99" || t.Name == "no_resources" || t.Name == "worker_lost"
+			// Crossed says that the threshold is violated, and Accepted that the job file tolerates that.
 			if isOfCluster && t.Crossed && !t.Accepted && d.OK > 0 {
 				return "the run has failed, and its figures are uncertain: " + t.Meaning
 			}

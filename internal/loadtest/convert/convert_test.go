@@ -188,11 +188,11 @@ func TestARecordingBecomesStepsOfAUser(t *testing.T) {
 		require.Equal(t, "POST", login.Target.Method)
 		require.Equal(t, "http://127.0.0.1:8080/login", login.Target.URL)
 		require.Equal(t, []string{"Test"}, header(login.Target, "User-Agent"))
-		require.Equal(t, []string{"old=1"}, header(login.Target, "Cookie"), "responses set the others")
+		require.Equal(t, []string{"old=1"}, header(login.Target, "Cookie"), "cookies that responses set are left out")
 		require.Equal(t, "a: 'b' ${!c}", string(login.Target.Body))
 	}
 	_, err := HAR([]byte(strings.ReplaceAll(recorded, `Z", "time"`, `+0000", "time"`)), HAROptions{})
-	require.NoError(t, err, "as some programs write times")
+	require.NoError(t, err, "some programs write the time zone as +0000")
 	file, err := HAR([]byte(recorded), HAROptions{Host: "127.0.0.1:9090"})
 	require.NoError(t, err)
 	require.Equal(t, "http://127.0.0.1:9090/count", target(t, file).URL)

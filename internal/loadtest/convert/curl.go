@@ -108,6 +108,7 @@ var convertedOptions = map[string]func(c *command, value string) error{
 	"form-string=":    (*command).addTextPart,
 	"T/upload-file=":  func(c *command, v string) error { c.upload = v; return nil },
 	"u/user=": func(c *command, v string) error {
+		// variableMark and variableEnd enclose the name of a shell variable in a parsed word.
 		if !strings.Contains(v, ":") && !strings.Contains(v, variableMark) {
 			c.note("curl asks for the password of %s: set the variable PASSWORD to it", shown(v))
 			v += ":" + variableMark + "PASSWORD" + variableEnd
@@ -240,8 +241,8 @@ func (c *command) hasHeader(name string) bool {
 
 // defaultHeader adds a header that curl sends unless an option anywhere in the command overrides it.
 func (c *command) defaultHeader(name, value string) {
-	leaves := func(left string) bool { return strings.EqualFold(left, name) }
-	if !c.hasHeader(name) && !slices.ContainsFunc(c.left, leaves) {
+	isName := func(other string) bool { return strings.EqualFold(other, name) }
+	if !c.hasHeader(name) && !slices.ContainsFunc(c.left, isName) {
 		c.addHeader(name, value)
 	}
 }

@@ -79,8 +79,8 @@ func (c *command) read(name string) (string, error) {
 	}
 	// Expand the shell variables in the name, which the parser has put between variableMark and variableEnd.
 	file, err := os.Open(marked.ReplaceAllStringFunc(name, func(variable string) string {
-		variable, usual, _ := strings.Cut(strings.Trim(variable, variableMark+variableEnd), ":-")
-		return cmp.Or(os.Getenv(variable), usual)
+		variable, fallback, _ := strings.Cut(strings.Trim(variable, variableMark+variableEnd), ":-")
+		return cmp.Or(os.Getenv(variable), fallback)
 	}))
 	if err != nil {
 		return "", err
@@ -93,9 +93,9 @@ func (c *command) read(name string) (string, error) {
 // fileName returns the name of a file as the job file has it.
 func (c *command) fileName(name string) string {
 	if c.folder != "" && !filepath.IsAbs(name) && !strings.HasPrefix(name, variableMark) {
-		folder, noFolder := filepath.Abs(c.folder)
-		file, noFile := filepath.Abs(name)
-		if relative, err := filepath.Rel(folder, file); errors.Join(noFolder, noFile, err) == nil {
+		folder, folderErr := filepath.Abs(c.folder)
+		file, fileErr := filepath.Abs(name)
+		if relative, err := filepath.Rel(folder, file); errors.Join(folderErr, fileErr, err) == nil {
 			name = relative
 		}
 	}

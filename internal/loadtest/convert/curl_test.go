@@ -145,7 +145,7 @@ func TestAJobSendsWhatCurlSends(t *testing.T) {
 	require.NoError(t, err)
 	text, err := os.ReadFile(recorded)
 	require.NoError(t, err)
-	withCurl := need.Write() || need.Of(false, true)
+	withCurl := need.Write() || need.Of(false, true) // with -write, or above the test level quick
 	if withCurl {
 		need.Program(t, "curl")
 	}

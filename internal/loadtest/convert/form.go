@@ -74,6 +74,7 @@ func (c *command) addTextPart(value string) error {
 	if !found || name == "" {
 		return fmt.Errorf("%q: must be a name and a text", shown(value))
 	}
+	// With inHeader, the values of variables are inserted as they are, without escaping.
 	c.parts = append(c.parts, part{name, quote(variables(text, inHeader))})
 	return nil
 }

@@ -68,12 +68,12 @@ func TestAConvertedRecordingExtractsFreshTokens(t *testing.T) {
 	}
 	for name, respond := range responders(t) {
 		random.Seed([32]byte{})
-		for i := range need.Of(4, 12) {
+		for i := range need.Of(4, 12) { // 4 in a quick test run, otherwise 12
 			next := forms[i%len(forms)]
 			recorded, fresh := next(), next()
 			file := recordingOf(t, "GET /a -> "+respond(recorded, next), "POST /b v="+url.QueryEscape(recorded))
 			steps := parse(t, file).Spec.Workflows[0].Target.Requests()
-			extractor, err := loadhttp.NewExtractor(steps[0].Provide)
+			extractor, err := loadhttp.NewExtractor(steps[0].Provide) // Provide says which values to extract.
 			require.NoError(t, err)
 
 			response := entryOf("GET /a -> " + respond(fresh, next)).Response

@@ -13,9 +13,9 @@ import (
 
 // responseValue is a value in a recorded response, such as a token, that later requests may repeat.
 type responseValue struct {
-	offer
-	step int    // the index of the step that got the response
-	used string // the name of the placeholder; empty until a request uses the value
+	offer        // the field with the value, and its place in the response
+	step  int    // the index of the step that got the response
+	used  string // the name of the placeholder; empty until a request uses the value
 }
 
 // reference is an ID with the kind of thing that it identifies: a user, an order and a product may all have the ID 1.

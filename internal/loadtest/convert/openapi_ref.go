@@ -77,6 +77,7 @@ func (f *files) find(ref *node) (*node, error) {
 		if n == nil {
 			return nil, fmt.Errorf("there is no %s", token)
 		}
+		// The job file lists the nodes that were never read. peek has not marked parent as read; open does.
 		if !parent.read {
 			parent.open(parent.kind)
 			f.passed[parent] = true

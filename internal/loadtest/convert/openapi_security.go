@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// authorize adds the credentials of an operation's first security requirement, as secrets.
+// authorize adds the credentials of an operation's first security requirement, as secrets. The nodes of the API
+// description track which of their parts were handled; peek returns a field without marking anything.
 func (a *api) authorize(m *message, operation *node) {
 	schemes := a.root.peek("securityDefinitions")
 	requirement := firstItem(cmp.Or(operation.field("security"), a.root.field("security")))

@@ -90,7 +90,7 @@ func TestEachOperationOfAnAPIBecomesAWorkflow(t *testing.T) {
 			order, get := job.Spec.Workflows[0], job.Spec.Workflows[1]
 			require.Equal(t, "getOrder", get.Name)
 			require.Equal(t, "http://127.0.0.1:8080/v1/orders/${random.int(5,9)}?fields=a%26b", get.Target.URL,
-				"%s: not at the server that real users have", version)
+				"%s: the job must not target the API's real server", version)
 			require.Equal(t, []load.Header{{Name: "X-Token", Value: "${secrets.API_KEY}"}}, get.Target.Headers)
 			require.Equal(t, "POST", order.Target.Method)
 			require.Equal(t, `{"item":7,"note":"5 ${!x}"}`, string(order.Target.Body))
@@ -140,7 +140,7 @@ func TestADescriptionMayHaveSeveralFiles(t *testing.T) {
 	file, err := OpenAPI(describe("order.yaml"), filepath.Join(folder, "api.yaml"), "http://h")
 	require.NoError(t, err)
 	require.Equal(t, `"x"`, string(target(t, file).Body))
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was read") }))
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("URL fetched") }))
 	defer server.Close()
 	_, err = OpenAPI(describe(server.URL+"/order.yaml"), filepath.Join(folder, "api.yaml"), "")
 	require.ErrorContains(t, err, "which is not read: save that file beside it")

@@ -7,6 +7,8 @@ import (
 )
 
 // authorize adds the credentials of a request. As in Postman, they replace a header or parameter of the same name.
+// p.scope has the variables of the collection: expand inserts their values, and fill also converts the text to the
+// syntax of a job file.
 func (p *postman) authorize(r *request, auth *node) {
 	kind := auth.field("type").text()
 	settings := auth.field(kind)
@@ -48,7 +50,7 @@ func (p *postman) authorize(r *request, auth *node) {
 			r.addCheckedHeader("Authorization", p.scope.fill(strings.TrimSpace(prefix+" "+token), inSecret))
 		}
 	default:
-		settings.take()
+		settings.take() // marks the settings as read, because the note below covers them
 		r.note("not taken over: authentication of the kind %s", kind)
 	}
 }

@@ -59,13 +59,13 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		ModifyResponse: func(response *http.Response) error {
 			// A service whose base URL is the proxy's address redirects each request that has another Host header. To
 			// end that loop, the proxy forwards the client's Host from now on.
-			isDetour := redirectsToItself(in, response) && response.Request.Host != in.Host
-			if isDetour {
+			isLoop := redirectsToItself(in, response) && response.Request.Host != in.Host
+			if isLoop {
 				p.keepHost.Store(true)
 				response.StatusCode = http.StatusTemporaryRedirect // a browser would cache a permanent redirect
 			}
 			replaceOrigin(response.Header, "Location", own, p.origin())
-			if !isDetour || len(response.Cookies()) > 0 {
+			if !isLoop || len(response.Cookies()) > 0 {
 				p.keep(e, response)
 			}
 			p.rewriteResponse(response.Header, own)

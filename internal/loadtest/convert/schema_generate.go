@@ -20,7 +20,11 @@ const (
 	maxTotalSteps = 5_000_000 // the work for all values of a description
 )
 
-// generator makes values for schemas. It proposes candidates, examples first, and takes the first one that is valid.
+// generator makes values for schemas. It proposes candidates, examples first, and takes the first one that is valid. A
+// candidate with placeholders stands for many values, so its verdict is that it fits always, never, or perhaps.
+//
+// A node is a part of the description. node.take marks it as converted, and node.peek returns a field without marking
+// anything.
 type generator struct {
 	files          *files
 	refHasSiblings bool // since OpenAPI 3.1, the keywords beside a $ref apply

@@ -71,8 +71,9 @@ func isAddress(hasVersion func(netip.Addr) bool) func(string) bool {
 	}
 }
 
-// check reports whether a value has the format. It never returns fitNever: a server may ignore formats, so the keywords
-// "oneOf" and "not" cannot rely on a mismatch.
+// check reports whether a value has the format: always, or perhaps. For a placeholder, atExtremes tests its smallest
+// and its largest result. check never returns fitNever: a server may ignore formats, so the keywords "oneOf" and "not"
+// cannot rely on a mismatch.
 func (f format) check(v *value) fit {
 	if f.accepts == nil || v.kind != kindString && (v.kind != kindNumber || !f.isNumeric) {
 		return fitAlways
@@ -101,7 +102,7 @@ func (g *generator) strings(all []*node, variant int) (candidates []*value) {
 	const usualLength = 8
 	least, most := countRange(all, "minLength", "maxLength")
 	length := max(least, min(usualLength, most))
-	if !g.spend(length / bytesPerStep) {
+	if !g.spend(length / bytesPerStep) { // the generator has exceeded its limit of work
 		return nil
 	}
 	if sample := strings.Repeat("a", length); length > 0 && length <= generate.MaxString {

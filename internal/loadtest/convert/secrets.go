@@ -36,7 +36,7 @@ func (j *job) removeSecrets() {
 		return "", slices.ContainsFunc(used, func(use []string) bool { return use[2] == name })
 	}
 	for _, v := range j.known {
-		j.variables.Name(v.Name, v.Value)
+		j.variables.Name(v.Name, v.Value) // registers a variable for the value
 	}
 	for range 2 { // A value may be sent before the request that reveals it as a secret.
 		j.replaceInHeaders(j.common)

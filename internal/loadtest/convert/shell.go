@@ -206,7 +206,7 @@ var shellName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 // markOf returns the encoded form (see variableMark) of $NAME, ${NAME} or ${NAME:-default}.
 func markOf(p *syntax.ParamExp, shell *expand.Config) (string, error) {
 	unknown := p.Excl || p.Length || p.Width || p.Index != nil || p.Slice != nil || p.Repl != nil || p.Names != 0
-	usual := ""
+	defaultPart := ""
 	if p.Exp != nil {
 		switch p.Exp.Op {
 		case syntax.DefaultUnset, syntax.DefaultUnsetOrNull, syntax.AssignUnset, syntax.AssignUnsetOrNull:
@@ -216,7 +216,7 @@ func markOf(p *syntax.ParamExp, shell *expand.Config) (string, error) {
 				}
 			}
 			text, err := expand.Literal(shell, p.Exp.Word)
-			usual = ":-" + text
+			defaultPart = ":-" + text
 			unknown = unknown || err != nil || strings.ContainsAny(text, "}|"+variableMark)
 		case syntax.ErrorUnset, syntax.ErrorUnsetOrNull:
 		default:
@@ -227,7 +227,7 @@ func markOf(p *syntax.ParamExp, shell *expand.Config) (string, error) {
 		return "", fmt.Errorf("a job file has $NAME and ${NAME:-default}, but nothing for this form of $%s",
 			p.Param.Value)
 	}
-	return variableMark + p.Param.Value + usual + variableEnd, nil
+	return variableMark + p.Param.Value + defaultPart + variableEnd, nil
 }
 
 // windowsWords splits a command line of cmd.exe into words. A caret escapes the next character, and a backslash escapes

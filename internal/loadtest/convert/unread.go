@@ -15,10 +15,10 @@ type classifier func(n *node) string
 // noteUnread adds a comment to the request that lists the unconverted fields below source. It leaves two kinds for the
 // comments at the top of the job: fields that cannot change the request, and x- extensions, which most operations
 // share.
-func (r *request) noteUnread(source *node, harmless classifier) {
+func (r *request) noteUnread(source *node, ignoredGroup classifier) {
 	var paths []string
 	for _, n := range source.unread() {
-		if harmless(n) == "" && !strings.HasPrefix(n.key, "x-") {
+		if ignoredGroup(n) == "" && !strings.HasPrefix(n.key, "x-") {
 			paths = append(paths, n.take().pathFrom(source))
 		}
 	}
@@ -29,13 +29,13 @@ func (r *request) noteUnread(source *node, harmless classifier) {
 
 // noteUnread adds comments that list all fields of the input that are still unread. Fields with the same name share a
 // comment, and all fields that cannot change a request share a single comment.
-func (j *job) noteUnread(harmless classifier, files ...*node) {
+func (j *job) noteUnread(ignoredGroup classifier, files ...*node) {
 	ignored := map[string]bool{}
 	var names []string
 	byName := map[string][]*node{}
 	for _, file := range files {
 		for _, n := range file.unread() {
-			if group := harmless(n); group != "" {
+			if group := ignoredGroup(n); group != "" {
 				ignored[group] = true
 				continue
 			}

@@ -40,6 +40,7 @@ func eachInput(t *testing.T, test func(t *testing.T, input tree)) {
 
 // result converts the tree to a job file. If that fails, the text of the file is the error, as a comment.
 func (in tree) result() *File {
+	// The callback escapes nothing, and false leaves placeholders of numbers without quotes.
 	file, err := in.convert([]byte(valueOf(in.root).json(func(text string) string { return text }, false)))
 	if err != nil {
 		return &File{Text: []byte("# " + err.Error())}
@@ -92,7 +93,7 @@ func TestEveryUnknownInputFieldIsNamedInAComment(t *testing.T) {
 			isComponent := strings.Contains(after, "unused "+strings.Split(n.path(), ".")[0]) &&
 				strings.Count(n.path(), ".") < 2
 			if !strings.Contains(after, "novel") && !isAlternative && !isComponent {
-				t.Errorf("a field in %q is dropped without a word", n.path())
+				t.Errorf("a field in %q is dropped without a comment", n.path())
 			}
 		})
 	})

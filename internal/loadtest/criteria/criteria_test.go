@@ -55,10 +55,10 @@ func TestClientsThatFollowAJobApplyItsDefaultErrorThreshold(t *testing.T) {
 		theirs, err := OfFollowed(status, nil, jobfile.ThresholdsOf)
 		require.NoError(t, err)
 		require.Equal(t, mine.Thresholds.Conditions, theirs.Thresholds.Conditions)
-		require.Equal(t, mine.Recording.After, theirs.Recording.After)
+		require.Equal(t, mine.Recording.After, theirs.Recording.After) // the workflows that each workflow waits for
 		theirs, err = OfFollowed(status, []string{"error_rate < 5%"}, jobfile.ThresholdsOf)
 		require.NoError(t, err)
-		require.False(t, theirs.Thresholds.Conditions[0].Default, "the follower's own threshold replaces it")
+		require.False(t, theirs.Thresholds.Conditions[0].Default, "the follower's threshold replaces the default")
 	}
 }
 
@@ -73,7 +73,7 @@ func TestKeptCriteriaStayReadable(t *testing.T) {
 	c, err := OfFollowed(status, nil, jobfile.ThresholdsOf)
 	require.NoError(t, err)
 	require.Equal(t, "pay", c.Thresholds.Conditions[0].Of.Workflow)
-	require.Equal(t, 5*time.Second, c.Thresholds.Conditions[0].After)
+	require.Equal(t, 5*time.Second, c.Thresholds.Conditions[0].After) // the delay of the abort
 	require.Equal(t, 0.05, c.Thresholds.Failed)
 	require.Equal(t, 20*time.Millisecond, c.Thresholds.SendLagP99)
 	require.Equal(t, 2*time.Second, c.Thresholds.WarmUp)

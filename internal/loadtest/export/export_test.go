@@ -59,7 +59,7 @@ func TestMarkdownQuotesNamesAndBodies(t *testing.T) {
 	require.Contains(t, text, "| "+quoted+" | 0 |")
 	require.Contains(t, text, "| ❌ | `error_rate < 1%` | 6.7% |")
 	require.Contains(t, text, "| ✅ | `p95 < 400ms` | 12ms | 97% below |")
-	require.NotContains(t, text, "failed <= 100%", "a default that holds is no news")
+	require.NotContains(t, text, "failed <= 100%", "a default threshold that holds is not listed")
 	require.Contains(t, text,
 		"\n````text\nGET http://a/\n\n500 Internal Server Error\n\n```\n</details>\ufffd[31m\n````\n")
 	summary := "<code>" + strings.ReplaceAll(html.EscapeString(hostile), "\n", " ") + ": status 500</code>"
@@ -72,7 +72,7 @@ func TestCSVHasNumbersAndNamesButNoFormulas(t *testing.T) {
 	data, err := CSV(result())
 	require.NoError(t, err)
 	text, marked := strings.CutPrefix(string(data), "\ufeff")
-	require.True(t, marked, "Excel needs it for é")
+	require.True(t, marked, "Excel needs a byte order mark to read é")
 	table, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	require.NoError(t, err)
 	require.Len(t, table, 1+2*3)
@@ -90,7 +90,7 @@ func TestCSVHasNumbersAndNamesButNoFormulas(t *testing.T) {
 	require.Empty(t, table[4][14], "nothing was measured")
 	empty, err := CSV(&results.Document{})
 	require.NoError(t, err)
-	require.Equal(t, "time,", string(empty[:5]), "no mark without need")
+	require.Equal(t, "time,", string(empty[:5]), "ASCII text needs no byte order mark")
 }
 
 func TestEachLineOfJSONLinesIsARow(t *testing.T) {
@@ -140,7 +140,7 @@ func TestJUnitHasATestForEachThreshold(t *testing.T) {
 	failed.Thresholds = nil
 	data, err = JUnit(failed)
 	require.NoError(t, err)
-	require.Contains(t, string(data), `message="COMPLETED: 15 of 15 requests sent, 14 ok`, "there is no other reason")
+	require.Contains(t, string(data), `message="COMPLETED: 15 of 15 requests sent, 14 ok`, "the summary is the message")
 	accepted := result()
 	accepted.ExitCode, accepted.Thresholds[1].Accepted = 0, true
 	data, err = Markdown(accepted)

@@ -15,6 +15,7 @@ func TestReportsOfASearchHaveItsSteps(t *testing.T) {
 	d.HighestRate = &results.HighestRate{
 		Rate: 200, Low: 190, High: &high, Criteria: "p99{a|b} < 200ms", Limit: results.LimitTarget,
 		Steps: []results.RateStep{
+			// Rate is the requests a second that a step has tried, and Answered the responses a second that it got.
 			{Rate: 100, Answered: 100, P99: &p99, Result: results.StepHolds, Requests: 900},
 			{Rate: 300, Answered: 201, Result: results.StepExceeds, Reason: hostile},
 		},
@@ -28,7 +29,7 @@ func TestReportsOfASearchHaveItsSteps(t *testing.T) {
 	rows := strings.SplitN(string(table), "\n", 4)
 	require.Equal(t, "100,100,0,900,0,,12.5,,holds,", rows[1])
 	require.Contains(t, rows[2], `exceeds,"'=HYPERLINK`)
-	lines, err := Lines(d)
+	lines, err := Lines(d) // JSON Lines
 	require.NoError(t, err)
 	require.Len(t, strings.Split(strings.TrimSpace(string(lines)), "\n"), 2)
 }

@@ -19,7 +19,7 @@ func JUnit(d *results.Document) ([]byte, error) {
 			s.Properties = append(s.Properties, junit.Property{Name: "tags " + p.Workflow, Value: p.Tags.String()})
 		}
 	}
-	m := d.AsMeasured()
+	m := d.AsMeasured() // the totals without the warm-up
 	run := junit.Case{Class: class, Name: "run", Out: fmt.Sprintf(
 		"%d of %d requests sent, %d ok, %d failed, %d no response", m.Requests, m.Planned, m.OK, m.Failed, m.Unknown)}
 	crossed := false // a threshold has failed the run

@@ -47,6 +47,7 @@ func MarkdownWithBodies(d *results.Document) ([]byte, error) {
 	for _, note := range d.MeasuredNotes() {
 		fmt.Fprintf(&b, "%s\n\n", note)
 	}
+	// The measured totals, which leave out the warm-up, replace the totals of the whole job.
 	d = d.AsMeasured()
 	Table(&b, []string{"", "planned", "sent", "ok", "failed", "no response", "p50", "p95", "p99", "max"}, rows(d))
 	notes(&b, d)
@@ -79,6 +80,7 @@ func thresholds(b *strings.Builder, all []results.Threshold) {
 		case t.Crossed:
 			mark = "❌"
 		}
+		// Seen is the value that the run has measured.
 		table = append(table, []string{mark, Code(t.Condition()), plain(t.Seen), plain(t.Note())})
 	}
 	if len(table) > 0 {
@@ -97,6 +99,7 @@ func rows(d *results.Document) [][]string {
 			table = append(table, row(Code(w.Name), planned(w.Counts), w.Counts, w.Latency))
 		}
 		for _, s := range w.Steps {
+			// Service is the response time from the actual sending, without the delay of the load generator.
 			table = append(table, row(Code(w.Name)+" "+Code(s.Name), planned(s.Counts), s.Counts, s.Service))
 		}
 	}

@@ -51,11 +51,11 @@ workflows:
 	require.InDelta(t, 42_000, arrivals[0], 5)
 	require.InDelta(t, 18_000, arrivals[1], 5)
 	require.InDelta(t, 50, arrivals[2], 1)
-	require.Zero(t, spec.Windows, "a step of three seconds needs shorter ones")
+	require.Zero(t, spec.Windows, "a step may be short, so it uses the default windows")
 	require.Equal(t, uint64(100), job.Spec.Workflows[0].Plan.Rate.Count, "the job stays as it was")
 	l.Next(l.Rate, time.Minute)
 	for i, w := range l.Next(l.Rate, time.Second).Workflows {
-		require.InDelta(t, 1.1*arrivals[i], w.Plan.Number(0), 1, "numbers continue after those of the steps before")
+		require.InDelta(t, 1.1*arrivals[i], w.Plan.Number(0), 1, "arrival numbers continue from the previous steps")
 	}
 }
 
@@ -80,8 +80,8 @@ func TestWindowsWithoutAllOfTheLoadAreLeftOut(t *testing.T) {
 	windows, count := w.steady(time.Second/4, 600*time.Millisecond, 3*time.Second)
 	require.Equal(t, 9, count)
 	require.Len(t, windows, count)
-	require.EqualValues(t, 103, windows[0].K, "the warm-up ends within the third")
-	require.EqualValues(t, 111, windows[8].K, "the load ends within the next one")
+	require.EqualValues(t, 103, windows[0].K, "the warm-up ends within the third window")
+	require.EqualValues(t, 111, windows[8].K, "the load ends within the next window")
 	require.EqualValues(t, 2, windows[0].Revision)
 }
 

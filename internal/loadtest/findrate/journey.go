@@ -8,14 +8,17 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// LongerJourney checks the warm-up of a step of the rate search, which is one job at a constant rate. A journey here is
-// the time from the first to the last request of an iteration. If the warm-up was clearly shorter than a journey, the
-// target did not yet get all requests at the step's rate when the measurement began, so it proves nothing if the step
-// passes. LongerJourney then returns the length of a journey, with a margin. Otherwise it returns 0.
+// LongerJourney checks the warm-up of t, a finished step of the rate search, which is one job at a constant rate. A
+// journey here is the time from the first to the last request of an iteration. If the warm-up was clearly shorter than
+// a journey, the target did not yet get all requests at the step's rate when the measurement began, so it proves
+// nothing if the step passes. LongerJourney then returns the length of a journey, with a margin. Otherwise it returns
+// 0.
 func (t *Taken) LongerJourney() time.Duration {
 	var longest time.Duration
-	for _, total := range t.Ending.Measured().Totals() {
+	for _, total := range t.Ending.Measured().Totals() { // Ending is the job's result.
 		if total.Tally.HasIterations() {
+			// Service is the time from the start to the end: of an iteration in total.Tally, and of a request in
+			// requests.
 			requests := total.Tally.InRequests()
 			longest = max(longest, total.Tally.Measures.Service.Quantile(0.9)-requests.Measures.Service.Mean())
 		}

@@ -59,6 +59,7 @@ func TestAStepIsJudgedByTheTimesOfItsIterations(t *testing.T) {
 func TestTheEndsOfJourneysDoNotHideAFailure(t *testing.T) {
 	step := taken(t, "p95 < 1s", func(int) stats.Tally { return answered(25, 0, 2*time.Second) })
 	step.Journey = time.Second / 4
+	// K is the index of a window. Course, below, records the job's time series.
 	tail := []stats.Window{{K: 12, Revision: 1, Parts: []stats.Part{
 		{Workflow: "request", Tally: answered(10_000, 0, time.Millisecond)},
 	}}}

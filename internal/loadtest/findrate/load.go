@@ -25,7 +25,7 @@ func NewLoad(spec protocol.JobSpec) (*Load, error) {
 	l := &Load{spec: spec, used: make([]uint64, len(spec.Workflows))}
 	for i := range spec.Workflows {
 		w := &spec.Workflows[i]
-		if w.Plan.Closed {
+		if w.Plan.Closed { // a fixed number of looping users, in place of a rate
 			return nil, fmt.Errorf("workflow %s has users, who wait for their responses: a slow target gets fewer "+
 				"requests, so no rate is too high. Give it a rate", w.Name)
 		}
@@ -38,7 +38,7 @@ func NewLoad(spec protocol.JobSpec) (*Load, error) {
 			count = max(count, s.From, s.To)
 		}
 		rate := float64(count) / w.Plan.Rate.Per.Seconds()
-		part, of := w.Plan.Weight()
+		part, of := w.Plan.Weight() // the workflow's fraction of a shared plan
 		l.rates = append(l.rates, rate)
 		l.Rate += rate * float64(part) / float64(of)
 	}
@@ -70,7 +70,8 @@ func (l *Load) Timeout() time.Duration {
 const negligible = 250 * time.Millisecond
 
 // Journey returns the longest time that an iteration pauses before its last request. Pauses that the user's Go
-// functions make, and the response times, are known only after a step of the search has run: see Taken.LongerJourney.
+// functions make, and the response times, are known only after a step of the search has run. Such a step is a Taken,
+// and its method LongerJourney accounts for them.
 func (l *Load) Journey() (longest time.Duration) {
 	for i := range l.spec.Workflows {
 		iteration, sum := l.spec.Workflows[i].Target.Iteration, time.Duration(0)
@@ -93,7 +94,7 @@ func (l *Load) Next(rate float64, length time.Duration) protocol.JobSpec {
 	for i := range spec.Workflows {
 		plan := &spec.Workflows[i].Plan
 		plan.Rate, plan.Duration, plan.Stages = rateOf(l.rates[i]*rate/l.Rate), length, nil
-		plan.First = l.used[i]
+		plan.First = l.used[i] // the number of the step's first arrival
 		l.used[i] += plan.Arrivals()
 	}
 	return spec

@@ -86,7 +86,7 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 	if t.Journey > 0 { // The last iterations end under a falling load, which would hide that the full load fails.
 		measured = measuredIn(windows)
 	}
-	all := measured.Of("", "")
+	all := measured.Of("", "") // of all datacenters and workflows
 	answered := uint64(0)
 	for i := range windows {
 		for k := range windows[i].Parts {
@@ -109,8 +109,9 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 	for i := range t.Criteria {
 		c := &t.Criteria[i]
 		bad, allowed, reason := badRequests(c, measured)
-		if more, of, why := badRequests(c, whole); bad <= allowed && more > of { // such as timeouts after the windows
-			bad, allowed, reason = more, of, why
+		// The whole job may have more bad requests, such as timeouts after the windows.
+		if allBad, allAllowed, why := badRequests(c, whole); bad <= allowed && allBad > allAllowed {
+			bad, allowed, reason = allBad, allAllowed, why
 		}
 		if limit := t.responseTime(c); bad <= allowed && ratesearch.Grows(means(windows, c), size, limit) {
 			bad, reason = step.Requests, "response times keep growing"

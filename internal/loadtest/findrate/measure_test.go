@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// taken returns a finished step of a rate search: 3 s of load at 100/s, half a second of which is warm-up. Window k has
-// the requests that window(k) returns.
+// taken returns a finished step of a rate search (a Taken): 3 s of load at 100/s, half a second of which is warm-up.
+// Window k has the requests that window(k) returns. Processors is the share of the CPUs that the load generator has
+// used.
 func taken(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken {
 	t.Helper()
 	job, err := jobfile.Request{URL: "http://127.0.0.1:1/", Rate: "100/s", For: "3s"}.Job()
@@ -32,6 +33,7 @@ func taken(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken
 		recorder.Callbacks().Windows(all)
 		step.Windows.Add(all)
 	}
+	// Course is the job's time series.
 	step.Ending = &outcome.Ending{Result: &protocol.JobResult{}, Course: recorder}
 	return step
 }
@@ -93,6 +95,7 @@ func TestAStepBlamesTheTargetOrTheLoadGenerator(t *testing.T) {
 		require.Contains(t, row.Reason, c.reason, c.name)
 		require.Equal(t, c.result == results.StepHolds, step.Holds(), c.name)
 		if c.name == "fast" {
+			// Answered is the number of responses per second, and Allowed is how many requests may be too slow or fail.
 			require.Equal(t, ratesearch.Step{
 				Rate: 100, Took: 3 * time.Second, Requests: 250, Answered: 100, Allowed: 2.5,
 			}, step)
@@ -108,6 +111,6 @@ func TestAnOverloadedTargetGetsTimeToRecover(t *testing.T) {
 	require.Zero(t, step.CoolDown(overloaded), "all were answered")
 	step.Ending.Result.Requests = &stats.Requests{Counts: stats.Counts{Unknown: 1}}
 	require.Equal(t, 3*time.Second, step.CoolDown(overloaded), "4 s of work are left, and one has passed")
-	require.Equal(t, 10*time.Second, step.CoolDown(ratesearch.Step{Rate: 200}), "it answers nothing")
+	require.Equal(t, 10*time.Second, step.CoolDown(ratesearch.Step{Rate: 200}), "the target never responds")
 	require.Zero(t, step.CoolDown(ratesearch.Step{Rate: 200, Answered: 200}))
 }

@@ -106,11 +106,11 @@ func (j *Job) Wait(over func()) (end outcome.Ending, err error) {
 	result, err := j.awaitResult(&end)
 	over()
 	s, describe := j.Session, j.config.Describe
-	answered := s.Books().Pushes > 0
+	hasPushes := s.Books().Pushes > 0 // Books has what the gate's pushes have reported so far.
 	switch {
-	case errors.Is(err, rpc.NotFound) && !answered, errors.Is(err, rpc.Invalid):
+	case errors.Is(err, rpc.NotFound) && !hasPushes, errors.Is(err, rpc.Invalid):
 		return end, exitcode.With(exitcode.Usage, describe(err))
-	case err != nil && !answered && !end.Interrupted:
+	case err != nil && !hasPushes && !end.Interrupted:
 		return end, exitcode.With(exitcode.NotStarted, describe(err))
 	case err != nil:
 		result = s.ResultSoFar()
@@ -139,6 +139,8 @@ func (j *Job) awaitResult(end *outcome.Ending) (protocol.JobResult, error) {
 		return result, err
 	}
 	if why := g.tripped.Load(); why != nil {
+		// Unguarded means that the thresholds could not be checked. ByInterim means that a threshold was crossed by
+		// interim totals, which may lack some workers.
 		end.Aborted, end.Unguarded, end.ByInterim = why.crossed, why.crossed == nil, why.byInterim
 		return j.cancel(why.text, "")
 	}

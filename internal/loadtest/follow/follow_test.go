@@ -46,6 +46,7 @@ func interruptDuringOutage(r *simcheck.Run, failure error, outage time.Duration)
 		interrupt, cancel := env.WithTimeout(env.Context(), time.Second)
 		defer cancel()
 		began := env.Now().Add(time.Second)
+		// Owned makes an interrupt cancel the job, and not only the wait for it.
 		j, err := Start(env, c, Config{
 			Owned: true, Interrupt: interrupt, StopNow: env.Context(), Address: config.Gate,
 			Open: func(begin func(*client.Session)) *client.Session { return c.AttachWith("j1", 0, begin) },
@@ -54,7 +55,7 @@ func interruptDuringOutage(r *simcheck.Run, failure error, outage time.Duration)
 		require.NoError(r, err)
 		end, err := j.Wait(func() {})
 		require.NoError(r, err)
-		if j.Unstopped != nil {
+		if j.Unstopped != nil { // no gate has confirmed the cancellation
 			require.EqualError(r, j.Unstopped, end.Result.Message)
 		}
 		last, waited = end.Result.Message, env.Now().Sub(began)

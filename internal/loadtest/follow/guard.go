@@ -81,6 +81,7 @@ func (g *guard) start(ctx context.Context, abort func()) {
 	j.env.Go("guard/"+id, func() {
 		for ctx.Err() == nil {
 			_ = responded.Wait(ctx, 2*checkInterval)
+			// j.Course records the job's time series.
 			if why := check(&j.config.Criteria, j.Course, g.known.Load()); why != nil && ctx.Err() == nil {
 				g.tripped.Store(why)
 				abort()
@@ -117,7 +118,7 @@ func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowl
 		totals = known.status.Measured
 	}
 	var crossed *results.Threshold
-	newer, byInterim, whole := totals.WithInterim(known.interim)
+	newer, byInterim, whole := totals.WithInterim(known.interim) // whole: no worker's requests are missing
 	if byInterim {
 		crossed = outcome.ViolatedByInterim(c.Thresholds, course, newer, whole)
 	} else if known.status != nil {

@@ -27,8 +27,8 @@ func part(seconds int64, ok, failed uint64) measured.Part {
 	}
 }
 
-// tripOf returns why the guard, which watches the thresholds that abort a job, would cancel a job with this condition,
-// given what the gates have reported. It returns nil if the job may continue.
+// tripOf returns why the guard, which watches the thresholds that abort a job, would cancel a job with this condition.
+// It returns nil if the job may continue. known is what the gates have reported.
 func tripOf(condition threshold.Condition, known knowledge) *trip {
 	condition.Abort = true
 	c := &criteria.Criteria{Recording: series.Config{Window: time.Second}}
@@ -96,6 +96,7 @@ func TestEachOutageOfTheLeaderCountsFromItsOwnStart(t *testing.T) {
 	gate := &gateWithOutages{leadsAt: 20}
 	w.Workload(w.AddNode("c", nil), "run", func(env core.Env) {
 		ctx, abort := env.WithCancel(env.Context())
+		// Course records the job's time series.
 		j := &Job{Session: new(client.Session), Course: series.New(series.Config{}), env: env, gate: gate}
 		(&guard{job: j}).start(ctx, abort)
 		_ = env.Sleep(ctx, time.Minute)

@@ -45,11 +45,11 @@ func estimateRecord(d *results.Document) incident.Record {
 		}
 		r.Events, giveUp = append(r.Events, e), min(giveUp, e.Until-e.From)
 		e.From = e.Until
-		if l.Answered {
+		if l.Answered { // the worker has since reported the rest of its load
 			e.Kind = incident.WorkerReturned
 			r.Events = append(r.Events, e)
 		}
-		if l.Next != "" {
+		if l.Next != "" { // the worker that took over
 			e.Kind, e.Worker = incident.SuccessorOpened, l.Next
 			r.Events = append(r.Events, e)
 		} else if d.State == protocol.JobFailed.String() {
@@ -71,6 +71,7 @@ func estimateRecord(d *results.Document) incident.Record {
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		if name != "" && len(r.Datacenters) <= jobspec.MaxDatacenters {
+			// Dead is the time after which a silent worker counts as dead.
 			r.Datacenters = append(r.Datacenters, incident.Datacenter{
 				Name: name, Workers: w.Cores, Cores: w.Cores, Dead: max(giveUp*10/11, 3000),
 			})

@@ -43,7 +43,7 @@ func TestALargeJobIsScaledDownAndKeepsTheTimesBetweenItsFaults(t *testing.T) {
 		{Kind: incident.WorkerLost, From: 16_100 * ms, Until: 50_000 * ms, Datacenter: 2, Permanent: true, Shard: 1},
 		{Kind: incident.WorkerLost, From: 17_000 * ms, Until: 50_000 * ms, Datacenter: 2, Permanent: true, Shard: 2},
 	}, s.Faults)
-	require.EqualValues(t, 8, s.Job.Workflows[0].Cores, "half of all")
+	require.EqualValues(t, 8, s.Job.Workflows[0].Cores, "the workflow keeps its half of the datacenter's cores")
 	for _, note := range []string{
 		"3 of 4 datacenters", "4 workers of 4 cores", "70.0 s of load instead of 36000.0 s", `the event "eclipse"`,
 	} {

@@ -117,6 +117,7 @@ const (
 // the disturbed span of time. It may miss more, because each of its workers carries more of the load: fewerShards is
 // the number of real workers divided by the number of simulated workers.
 func sentRange(share, fewerShards float64, t *timeline, disturbed [2]time.Duration) (least, most float64) {
+	// t has the times of the real job, and t.span converts a span of them to its shorter length in the script.
 	length, short := (t.end - t.begin).Seconds(), max(t.span(t.begin, t.end), time.Millisecond).Seconds()
 	cut := (disturbed[1] - disturbed[0] - t.span(disturbed[0], disturbed[1])).Seconds()
 	missed, tolerance := float64((1-share)*length), max(shareTolerance, minTolerance.Seconds()/short)
@@ -128,7 +129,7 @@ func sentRange(share, fewerShards float64, t *timeline, disturbed [2]time.Durati
 func (in *Incident) disturbedTime(t *timeline) [2]time.Duration {
 	from, until := t.end, t.begin
 	if in.state() != protocol.JobCompleted {
-		from, until = t.observed, t.end
+		from, until = t.observed, t.end // t.observed is when the job ended, or was seen unfinished
 	}
 	for _, f := range t.faults {
 		if f.Permanent && !in.hadSuccessor() {

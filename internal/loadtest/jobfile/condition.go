@@ -81,8 +81,8 @@ const iterationPrefix = "iteration_"
 // parseName sets the metric of a condition from its name, such as p95.
 func parseName(c *threshold.Condition, name string) (err error) {
 	plain := strings.ToLower(name)
-	if ours, known := otherFigures[plain]; known {
-		return fmt.Errorf("%s: write %s", name, ours)
+	if hint, known := otherFigures[plain]; known {
+		return fmt.Errorf("%s: write %s", name, hint)
 	}
 	plain, c.Iteration = strings.CutPrefix(plain, iterationPrefix)
 	c.Figure, c.Quantile, err = parseFigure(name, plain)

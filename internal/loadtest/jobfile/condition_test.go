@@ -84,7 +84,7 @@ func TestConditionsNameAPartOfTheJob(t *testing.T) {
 		require.ErrorContains(t, c.Resolve(workflows, datacenters), want)
 	}
 	c := threshold.Condition{Selector: "datacenter:any"}
-	require.NoError(t, c.Resolve(workflows, nil), "only the gate knows them")
+	require.NoError(t, c.Resolve(workflows, nil), "without a list of datacenters, any name is accepted")
 }
 
 func TestThresholdsInAJobFile(t *testing.T) {

@@ -85,7 +85,7 @@ func TestAMultipartFormHasItsTextsAndFiles(t *testing.T) {
 	require.NoError(t, err)
 	again, err := requestOf(t, lines)
 	require.NoError(t, err)
-	require.Equal(t, target, again, "the same file is the same job")
+	require.Equal(t, target, again, "parsing a file twice must give the same request")
 	_, parameters, err := mime.ParseMediaType(target.Headers[0].Value)
 	require.NoError(t, err)
 	parts := multipart.NewReader(strings.NewReader(string(target.Body)), parameters["boundary"])

@@ -56,7 +56,7 @@ func (e *environment) value(placeholder string) (value string, secret bool, err 
 		value, err = e.secret(name)
 		return value, true, err
 	}
-	name, usual, hasDefault := strings.Cut(strings.TrimPrefix(placeholder, ofEnvironment), ":-")
+	name, fallback, hasDefault := strings.Cut(strings.TrimPrefix(placeholder, ofEnvironment), ":-")
 	if !variableName.MatchString(name) {
 		return "", false, fmt.Errorf("${%s}: must be ${env.NAME}, or ${env.NAME:-default}; to send this text itself, "+
 			"write ${!%[1]s}", placeholder)
@@ -64,7 +64,7 @@ func (e *environment) value(placeholder string) (value string, secret bool, err 
 	value, set := e.lookup(name)
 	switch {
 	case hasDefault && value == "":
-		return usual, false, nil
+		return fallback, false, nil
 	case !set:
 		return "", false, fmt.Errorf("the environment variable %s is not set: set it, or write a default, like "+
 			"${env.%[1]s:-text}", name)

@@ -35,7 +35,7 @@ workflows:
 	require.Empty(t, missing)
 	require.Equal(t, "http://127.0.0.1:8080/find?name=Ann%20%22A%22%20%26%20%24%7Bb.c%7D&empty=&page=1&"+
 		"text=${env.NAME}", sent.URL)
-	require.Equal(t, `Ann "A" & ${b.c}`, sent.Headers[0].Value, "a value is no placeholder")
+	require.Equal(t, `Ann "A" & ${b.c}`, sent.Headers[0].Value, "an inserted value is not expanded again")
 	require.JSONEq(t, `{"name": "Ann \"A\" & ${b.c}"}`, string(sent.Body))
 	require.Empty(t, sent.Secrets)
 }

@@ -173,14 +173,14 @@ func parse(name string, data []byte, loadless bool) (*Job, error) {
 	if err := read(r, "", root, jobKeys, job); err != nil {
 		return nil, err
 	}
-	if err := r.share(job); err != nil {
+	if err := r.share(job); err != nil { // divides the job's load among the workflows without their own
 		return nil, err
 	}
 	job.Warnings = r.warnings
 	if !r.has("windows") {
 		job.Spec.Windows = stats.Config{} // the gate applies its defaults
 	}
-	job.Thresholds.Stated = map[string]bool{}
+	job.Thresholds.Stated = map[string]bool{} // the limits that the file sets itself
 	for _, k := range jobKeys {
 		if name, is := strings.CutPrefix(k.name, "thresholds."); is && r.has(k.name) {
 			job.Thresholds.Stated[name] = true
@@ -214,7 +214,7 @@ func (j *Job) complete(loadless bool) error {
 				w.Plan.Seed = seedOf(j.Spec.Name, "")
 			}
 		}
-		if w.Plan.Closed && w.Engine == "http" {
+		if w.Plan.Closed && w.Engine == "http" { // A Closed plan has a number of users instead of a rate.
 			w.Engine = steps.Name // this engine keeps each user's cookies
 		}
 		t := &w.Target

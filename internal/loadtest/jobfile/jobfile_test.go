@@ -58,11 +58,11 @@ func TestAGoodFileIsReadWithItsDefaults(t *testing.T) {
 			},
 		}},
 	}, job.WithTarget("127.0.0.1:80"))
-	require.Equal(t, "/x", job.Spec.Workflows[0].Target.URL, "the job itself is as it was")
+	require.Equal(t, "/x", job.Spec.Workflows[0].Target.URL, "WithTarget does not change the job")
 
 	job, err = Parse("job.yaml", []byte(strings.Replace(good, "windows: {size: 500ms}\n", "windows:\n", 1)))
 	require.NoError(t, err)
-	require.Zero(t, job.Spec.Windows, "the gate's")
+	require.Zero(t, job.Spec.Windows, "an empty key leaves the windows to the gate's defaults")
 }
 
 const dependent = `name: dependent

@@ -70,6 +70,7 @@ func validateSteps(spec protocol.JobSpec, workflow int, all *load.Iteration) err
 // provide.
 func onlyStep(all *load.Iteration, n int) *load.Iteration {
 	one, step := *all, all.Steps[n]
+	// Validate it as an ordinary step, not as a step that each user runs once (Once) or at intervals (Every).
 	one.Steps, step.Once, step.Every = nil, false, 0
 	for _, name := range step.Target.IterationPlaceholders() {
 		provider := slices.IndexFunc(all.Steps[:n], func(s load.Step) bool {

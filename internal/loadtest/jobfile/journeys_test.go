@@ -20,6 +20,7 @@ func TestAJourneyMayBeLongerThanAWorkflow(t *testing.T) {
 		}
 		return []byte(b.String() + last)
 	}
+	// The last argument of parse says that the file has journeys, which need no rate or duration.
 	for _, pairs := range []int{70, 250} { // 70 pairs exceed only the limit on values.
 		job, err := parse("j.yaml", journey(pairs, ""), true)
 		require.NoError(t, err)

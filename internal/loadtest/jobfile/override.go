@@ -47,10 +47,10 @@ func (o Override) Apply(j *Job) (notes []string, err error) {
 	case o.Iterations != "" && !closed:
 		return nil, errors.New("--iterations: this job has a rate, not users who count their iterations: use --for")
 	}
-	takes := jobspec.LoadDuration(j.Spec.Workflows)
-	if j.Thresholds.WarmUp >= takes && takes > 0 {
+	duration := jobspec.LoadDuration(j.Spec.Workflows)
+	if j.Thresholds.WarmUp >= duration && duration > 0 {
 		notes = append(notes, fmt.Sprintf("the warm-up of %s is left out: the load takes %s",
-			jobspec.FormatDuration(j.Thresholds.WarmUp), jobspec.FormatDuration(takes)))
+			jobspec.FormatDuration(j.Thresholds.WarmUp), jobspec.FormatDuration(duration)))
 		j.Thresholds.WarmUp = 0
 	}
 	spec := j.WithTarget(Builtin)

@@ -51,7 +51,7 @@ func TestALoadIsReplacedByFlags(t *testing.T) {
 		} else {
 			require.Empty(t, plan.Stages, c)
 		}
-		require.Equal(t, c.workflow == constant, plan.Seed != 0, "random arrivals stay so")
+		require.Equal(t, c.workflow == constant, plan.Seed != 0, "Poisson arrivals keep their seed")
 	}
 	job, notes, err := overridden(t, constant+","+users[:8]+"b"+users[8:], Override{Rate: "2/s", Users: "1", For: "1s"})
 	require.NoError(t, err)

@@ -13,8 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// row describes a key of the job file for the template and the manual. Its fields mean the same as in key, except for
-// kind, which is the result of kindOf. Unlike key, it has no type parameter.
+// row describes a key of the job file for the template and the manual, as key does, but without a type parameter. kind
+// is the result of kindOf, def is the default, without says what happens without the key, and text is one line of help.
+// A key that is usual is not commented out in the template.
 type row struct {
 	name, kind, example, def, without, bounds, text string
 	required, usual                                 bool

@@ -10,7 +10,8 @@ import (
 )
 
 // completeUsers sets what each user of a workflow keeps between its iterations: its connections, and its row of the
-// data file. at is the workflow's path in the job file, for errors. The error is a *jobspec.Error.
+// data file. A Closed plan has a number of users instead of a rate. at is the workflow's path in the job file, for
+// errors. The error is a *jobspec.Error.
 func (j *Job) completeUsers(at string, w *protocol.WorkflowSpec) error {
 	t, i := &w.Target, w.Target.Iteration
 	t.OwnConnections = w.Plan.Closed && slices.ContainsFunc(t.Requests(), func(request *load.Target) bool {

@@ -68,7 +68,7 @@ func TestMessagesStayAboveTheView(t *testing.T) {
 	fmt.Fprintln(messages, "starting")
 	show("view 1", "second line")
 	fmt.Fprint(messages, "a worker ")
-	require.Equal(t, []string{"starting", "view 1", "second line"}, out.shown(), "half a line waits for its end")
+	require.Equal(t, []string{"starting", "view 1", "second line"}, out.shown(), "a partial line is not shown")
 	fmt.Fprint(messages, "was lost\nand one ")
 	show("view 2")
 	require.Equal(t, []string{"starting", "a worker was lost", "view 2"}, out.shown())

@@ -97,8 +97,8 @@ func gateMetrics(g *gate.Gate) func(emit func(prometheus.Metric)) {
 func jobMetrics(j *gate.JobReport, emit func(prometheus.Metric)) {
 	t, _, planned := j.Status.InRequests()
 	id, name := j.Status.Job, j.Name
-	jobRequests.with(nil).outcomes(&t, emit, id, name)
-	if planned > 0 { // 0 means unknown: the number depends on the target's responses
+	jobRequests.with(nil).outcomes(&t, emit, id, name) // with(nil): no labels for tags
+	if planned > 0 {                                   // 0 means unknown: the number depends on the target's responses
 		emit(jobPlanned.gauge(float64(planned), id, name))
 	}
 	if j.Status.Requests != nil {

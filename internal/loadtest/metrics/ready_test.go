@@ -23,9 +23,9 @@ func TestANodeThatIsNotReadySaysWhy(t *testing.T) {
 		{errors.New("no manager at m:1"), http.StatusServiceUnavailable, "a2: no manager at m:1\n"},
 	} {
 		problem = c.problem
-		answer := httptest.NewRecorder()
-		Ready(nodes...).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/readyz", http.NoBody))
-		require.Equal(t, c.code, answer.Code)
-		require.Equal(t, c.text, answer.Body.String())
+		response := httptest.NewRecorder()
+		Ready(nodes...).ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/readyz", http.NoBody))
+		require.Equal(t, c.code, response.Code)
+		require.Equal(t, c.text, response.Body.String())
 	}
 }

@@ -48,19 +48,19 @@ func TestWorkflowsAndStepsAreSummedOverDatacentersAndHaveTheirTags(t *testing.T)
 	const (
 		buy = `tag_cost_centre="7",tag_team="a",workflow="buy"`
 		pay = `step="pay",tag_cost_centre="7",tag_team="b\\xe9",workflow="buy"`
-		of  = `{job="j1",name="shop",node="g",`
+		ids = `{job="j1",name="shop",node="g",`
 	)
 	text := scrapeParts(t, job)
 	for _, line := range []string{
-		`windtunnel_workflow_requests_total` + of + `outcome="ok",` + buy + `} 2`,
-		`windtunnel_workflow_requests_total` + of + `outcome="failed",` + buy + `} 4`,
-		`windtunnel_workflow_requests_total` + of + `outcome="ok",workflow="idle"} 0`,
-		`windtunnel_workflow_response_time_seconds_count` + of + buy + `} 2`,
-		`windtunnel_step_requests_total` + of + `outcome="ok",` + pay + `} 2`,
-		`windtunnel_step_requests_total` + of + `outcome="ok",step="later",` + buy + `} 0`,
-		`windtunnel_step_response_time_seconds_bucket` + of + pay + `,le="0.003"} 0`,
-		`windtunnel_step_response_time_seconds_bucket` + of + pay + `,le="0.03"} 1`,
-		`windtunnel_step_response_time_seconds_bucket` + of + pay + `,le="0.05"} 2`,
+		`windtunnel_workflow_requests_total` + ids + `outcome="ok",` + buy + `} 2`,
+		`windtunnel_workflow_requests_total` + ids + `outcome="failed",` + buy + `} 4`,
+		`windtunnel_workflow_requests_total` + ids + `outcome="ok",workflow="idle"} 0`,
+		`windtunnel_workflow_response_time_seconds_count` + ids + buy + `} 2`,
+		`windtunnel_step_requests_total` + ids + `outcome="ok",` + pay + `} 2`,
+		`windtunnel_step_requests_total` + ids + `outcome="ok",step="later",` + buy + `} 0`,
+		`windtunnel_step_response_time_seconds_bucket` + ids + pay + `,le="0.003"} 0`,
+		`windtunnel_step_response_time_seconds_bucket` + ids + pay + `,le="0.03"} 1`,
+		`windtunnel_step_response_time_seconds_bucket` + ids + pay + `,le="0.05"} 2`,
 		`windtunnel_gate_workflows_and_steps_left_out{node="g"} 0`,
 	} {
 		require.Contains(t, text, line+"\n")

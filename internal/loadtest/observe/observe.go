@@ -106,6 +106,7 @@ func (j *Job) Document() *results.Document {
 	defer cancel()
 	status, err := j.gate.StatusWithIncident(ctx, j.session.Job()) // Pushed statuses lack the measured totals.
 	j.mu.Lock()
+	// The Books of a session are what it has accumulated from the gate's pushes.
 	j.polls.take(time.Now(), status, err, j.session.Books().Status)
 	known := j.polls
 	j.mu.Unlock()

@@ -218,7 +218,7 @@ func TestTheLastReportIsRepeatedAsTheCollectorAsks(t *testing.T) {
 	pauses, problems = last(t, url)
 	require.Empty(t, problems)
 	require.Len(t, received, 3)
-	require.Greater(t, pauses[2], pauses[1]/3, "longer each time, but at random")
+	require.Greater(t, pauses[2], pauses[1]/3, "the pauses grow, with random jitter")
 
 	for _, status := range []int{400, 413, 500} { // other statuses must not be retried
 		url, received = answering(t, "", "1", status)
@@ -253,7 +253,7 @@ func TestDeltaReportsAddUp(t *testing.T) {
 	tally := e.job.Counted()[0].Tally
 	tally.Steps = nil // each arrival is one request
 	_, err = e.report()
-	require.Error(t, err, "what was not taken is a part of the next report")
+	require.Error(t, err, "the first report is refused, so the next must include its counts")
 	for range 3 {
 		_, err = e.report()
 		require.NoError(t, err)

@@ -70,6 +70,7 @@ func (e *Ending) changedPlan() []results.Plan {
 		if more := len(changes) - maxStages; more > 0 {
 			p.Load += fmt.Sprintf("; and %d more changes", more)
 		}
+		// A closed plan has a number of users instead of a rate, so its arrivals are not planned.
 		if all, known := plannedOf(e.Result, p.Workflow); known && len(changes) > 0 && !p.Closed {
 			p.Planned = all
 		}

@@ -48,7 +48,7 @@ func ViolatedByInterim(
 				newer.Started, f = newer.Counts.Started, &newer
 			}
 		}
-		if c.Abort && f.Span >= c.After {
+		if c.Abort && f.Span >= c.After { // After is how long the load must have run before an abort
 			if judged := f.judgeSoFar(c, &t); isCertain(&judged) {
 				return &judged
 			}
@@ -156,6 +156,7 @@ func (p *part) judge(causes ...string) results.Threshold {
 	}
 	seen := c.Range(&p.Known, threshold.Gap{}).Low
 	measured := c.Verdict(threshold.Range{Low: seen, High: seen})
+	// A Gap is what is not known about the requests. decisive leaves out the uncertainties that are tolerated.
 	var all, decisive threshold.Gap
 	for _, u := range uncertainties() {
 		if len(causes) > 0 && !slices.Contains(causes, u.cause) {
@@ -163,6 +164,8 @@ func (p *part) judge(causes ...string) results.Threshold {
 		}
 		gap, isTolerated := u.find(p)
 		all = all.Plus(gap)
+		// WantsWorse means that the condition asks for long times, many errors or little load. CountsLoad means that it
+		// is about how much was sent.
 		if c.WantsWorse() && (u.cause == causeStall || c.CountsLoad()) {
 			isTolerated = false
 		}

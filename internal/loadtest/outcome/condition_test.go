@@ -70,14 +70,14 @@ func conditions(t *testing.T, warmUp time.Duration, texts ...string) threshold.S
 
 // thresholdsOf returns the judged thresholds of a result.
 func thresholdsOf(r *protocol.JobResult, t threshold.Set, course *series.Recorder) []results.Threshold {
-	e := Ending{Result: r, Course: course, WarmUp: t.WarmUp}
+	e := Ending{Result: r, Course: course, WarmUp: t.WarmUp} // Course is the job's time series
 	e.Judge(t)
 	return e.Thresholds
 }
 
 // withRequests turns the arrivals of the first workflow into iterations with one request each.
 func withRequests(r *protocol.JobResult) {
-	w, sum := &r.Workflows[0], &r.Books.Sum
+	w, sum := &r.Workflows[0], &r.Books.Sum // Books compares the planned arrivals with what was counted
 	w.Requests = &stats.Requests{Counts: sum.Applied, Measures: r.Measures, Causes: r.Causes}
 	r.Requests = w.Requests
 }
@@ -141,7 +141,7 @@ func TestAConditionAbortsTheJobAfterItsTime(t *testing.T) {
 	require.Equal(t, exitcode.Failed, e.ExitCode(), "not cancelled by the user")
 	require.Contains(t, e.printed(false), "✗ error_rate < 5%  10%    (5 points above)")
 	e.Thresholds = append(e.Thresholds, results.Threshold{Name: sendLag, Crossed: true})
-	require.Equal(t, exitcode.Failed, e.ExitCode(), "no stall has touched the failed requests")
+	require.Equal(t, exitcode.Failed, e.ExitCode(), "a late load generator does not excuse failed requests")
 }
 
 func TestTheSummaryShowsStepsAndTraffic(t *testing.T) {

@@ -42,6 +42,8 @@ func (e *Ending) IsRefused() bool {
 func (e *Ending) verdict() (code int, reason string) {
 	r := e.Result
 	isCancelled := r.State == protocol.JobCancelled
+	// Aborted is the crossed threshold for which the run was cancelled, if any. Unguarded says that the run was
+	// cancelled because such thresholds could not be checked.
 	isByUser := e.Aborted == nil && !e.Unguarded && (e.Interrupted || !isByGate(r.Message))
 	switch {
 	case e.Highest != nil: // the job has searched for the highest sustainable rate
@@ -94,6 +96,9 @@ func (e *Ending) verdict() (code int, reason string) {
 // accounting must also be complete.
 func (e *Ending) targetFailure() string {
 	r, why := e.Result, e.first(blamesTarget)
+	// Books is the gate's accounting: it is Balanced if every planned arrival is accounted for. Applied has the
+	// requests that the gate has counted, and Refused has the requests that workers reported after their streams were
+	// closed.
 	if n := sumOf(r).Applied; n.Errors() > 0 && r.Books.Sum.Refused.OK == 0 && (n.OK == 0 || r.Books.Balanced()) {
 		why = cmp.Or(e.noSuccess(), why)
 	}

@@ -13,10 +13,10 @@ import (
 // figures are the measurements of a part of a job, such as a workflow, a datacenter or a step. Threshold conditions are
 // checked against them. In this file, course is the recorded time series of the job.
 type figures struct {
-	threshold.Known
-	generator stats.Measures // the generator's delays and stalls in the workflows that have these requests
-	waiting   stats.Sketch   // how long requests in flight have waited so far
-	span      series.Span    // the time span from which Known.Span is computed
+	threshold.Known                // the counts and times that a condition is checked against
+	generator       stats.Measures // the generator's delays and stalls in the workflows that have these requests
+	waiting         stats.Sketch   // how long requests in flight have waited so far
+	span            series.Span    // the time span from which Known.Span is computed
 	// There are no figures, because a step is counted only together with others, under stats.OtherSteps.
 	pooled bool
 
@@ -29,8 +29,8 @@ func noFigures() figures {
 	return figures{Known: threshold.Known{Times: &stats.Sketch{}, OnTime: 1}}
 }
 
-// figuresOf returns the figures that a condition is about. The function of returns the figures of one part of the job.
-// For a condition on a tag, the result is the sum of all parts with that tag.
+// figuresOf returns the figures that a condition is about. The callback "of" returns the figures of one part of the
+// job. For a condition on a tag, the result is the sum of all parts with that tag.
 func figuresOf(
 	c *threshold.Condition, course *series.Recorder, measured *series.Measured, warmUp time.Duration,
 	of func(threshold.Part) figures,
@@ -44,7 +44,7 @@ func figuresOf(
 		f = ofTagged(c, course, measured, of)
 	}
 	f.span, f.Span = spanOf(c, course, measured, warmUp, f.Counts.Sent())
-	f.OnTime = 1 - f.lateShare()
+	f.OnTime = 1 - f.lateShare() // the planned duration of the load divided by its real duration
 	return f
 }
 
@@ -92,7 +92,7 @@ func ofTagged(
 		switch {
 		case slices.ContainsFunc(t.Steps, func(step string) bool { return course.IsPooled(t.Workflow, step) }):
 			return figures{Known: noFigures().Known, pooled: true}
-		case !t.AllBut:
+		case !t.AllBut: // with AllBut, the tag selects all steps except t.Steps
 			for _, step := range t.Steps {
 				add(t.Workflow, step)
 			}

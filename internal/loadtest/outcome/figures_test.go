@@ -24,7 +24,7 @@ import (
 // series. If exact is set, the result also has the gate's exact totals for the time after the warm-up.
 func withHole(exact bool) *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
-	course := series.New(series.Config{
+	recorder := series.New(series.Config{
 		Window: time.Second, WarmUp: 2 * time.Second, Plans: map[string]load.Plan{"wf": plan},
 	})
 	totals, all := &measured.Totals{WarmUp: 2 * time.Second, Window: time.Second}, stats.Tally{}
@@ -47,17 +47,18 @@ func withHole(exact bool) *Ending {
 			r.Unwindowed = tally.Counts
 			continue
 		}
-		course.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{
+		recorder.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{
 			{Datacenter: "dc-a", Workflow: "wf", Tally: tally},
 		}}})
 	}
+	// Books is the job's accounting. Applied has the counts that the gate has taken into its totals.
 	r.Books.Sum = stats.Line{Datacenter: "dc-a", Workflow: "wf", Planned: 100, Applied: all.Counts}
 	r.Books.Lines, r.Measures = []stats.Line{r.Books.Sum}, all.Measures
 	if exact {
 		r.Measured = totals
 	}
-	course.Callbacks().Final(*r)
-	return &Ending{Result: r, Course: course, WarmUp: 2 * time.Second}
+	recorder.Callbacks().Final(*r)
+	return &Ending{Result: r, Course: recorder, WarmUp: 2 * time.Second} // Course is the time series.
 }
 
 func TestUnwindowedRequestsNeverCauseAPass(t *testing.T) {
@@ -92,7 +93,7 @@ func TestAnUndecidedThresholdShowsItsRangeAndCause(t *testing.T) {
 	last := e.Document().Thresholds[len(e.Thresholds)-1]
 	require.Equal(t, []any{results.RangeOf(0, 10), causeLate}, []any{last.Range, last.Cause})
 	require.Contains(t, e.printed(false), "no verdict: requests are counted, but it is not known when they were sent")
-	require.InDelta(t, 10, e.Document().Throughput, 0.01, "with the responses in no window")
+	require.InDelta(t, 10, e.Document().Throughput, 0.01, "the throughput includes unwindowed responses")
 }
 
 // unfinished is like withHole, for a provisional result that a client has assembled from the gate's pushes: the sum is
@@ -166,7 +167,8 @@ func TestAnAbortOnIncompleteResultsIsNoVerdictIfTheyRecover(t *testing.T) {
 		e.Result.Lateness.Add(time.Duration(late+1) * time.Second)
 		e.Judge(thresholds)
 		require.Equal(t, want, e.ExitCode())
-		require.Equal(t, results.RangeOf(0.125, 1), e.Thresholds[len(e.Thresholds)-1].Range, "at the end and the abort")
+		require.Equal(t, results.RangeOf(0.125, 1), e.Thresholds[len(e.Thresholds)-1].Range,
+			"the range spans the error rates at the end and at the abort")
 	}
 }
 

@@ -28,7 +28,8 @@ type sequence struct {
 	warmUp      time.Duration
 }
 
-// run returns the completed job.
+// run returns the completed job. Ending.Course is its time series, JobResult.Measured has its totals after the warm-up,
+// and JobResult.Books compares the planned arrivals with the counted ones.
 func (s sequence) run() *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
 	config := series.Config{
@@ -39,6 +40,7 @@ func (s sequence) run() *Ending {
 		config.Steps = map[string][]series.Step{"wf": {{Name: "login"}}, "next": {{Name: "login"}}}
 	}
 	if !s.independent {
+		// Later lists the workflows that start after others have ended.
 		config.Later, config.After["next"] = []string{"next"}, []string{"wf"}
 	}
 	if s.untilDone {
@@ -124,9 +126,9 @@ func TestRateLeavesOutOnlyTheWaitForADependentWorkflow(t *testing.T) {
 // If the first entry spans several windows, the load may have begun in any of them, so the rate is a range.
 func TestRateIsARangeIfTheFirstEntrySpansSeveralWindows(t *testing.T) {
 	e := sequence{seconds: "wwwwwwwwwwnnnnnnnnnn", untilDone: true}.run()
-	e.Result.Measured.Begin, e.Result.Elapsed = -5, 25*time.Second
+	e.Result.Measured.Begin, e.Result.Elapsed = -5, 25*time.Second // Begin is the job's first window
 	e.Judge(conditions(t, 0, "rate > 9/s"))
-	require.Equal(t, "8/s to 10/s", e.Thresholds[len(e.Thresholds)-1].Seen)
+	require.Equal(t, "8/s to 10/s", e.Thresholds[len(e.Thresholds)-1].Seen) // Seen is the run's value
 }
 
 func TestOnlyACompleteRunHasANarrowRangeForItsRate(t *testing.T) {
@@ -179,6 +181,7 @@ func TestTheRateOfAWorkflowDatacenterOrStepExcludesTheWaitBetweenWorkflows(t *te
 func TestTheRateOfATagCountsTheTimeOfEachOfItsWorkflows(t *testing.T) {
 	for _, seconds := range []string{"wwwwwwwwwwnnnnnnnnnn", withOutage} {
 		e, set := sequence{seconds: seconds, warmUp: time.Second}.run(), conditions(t, time.Second)
+		// AllBut without a list of exceptions gives the tag to all steps of the workflow.
 		set.Conditions = []threshold.Condition{conditionOn(t, "rate > 15/s", threshold.Part{},
 			threshold.Tagged{Workflow: "wf", AllBut: true}, threshold.Tagged{Workflow: "next", AllBut: true})}
 		e.Judge(set)
@@ -206,6 +209,7 @@ func TestARateThatALateStartHasLoweredHasNoVerdict(t *testing.T) {
 func TestARateCoversTheTimeThatTheWorkersHaveMeasured(t *testing.T) {
 	e := sequence{seconds: "wnnnnnnnnnn", untilDone: true}.run()
 	m := e.Result.Measured
+	// Divided counts the entries from which a worker has separated the warm-up; here it has done so for all of them.
 	e.WarmUp, m.WarmUp, m.Divided, m.Parts = 4*time.Second, 4*time.Second, m.Entries, m.Parts[1:]
 	m.Rules = []measured.Applied{{Workflow: "wf", Rule: measured.Rule{WarmUp: e.WarmUp}}, {Workflow: "next"}}
 	e.Course.Callbacks().Final(*e.Result)

@@ -29,7 +29,7 @@ func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 // mayHaveStep reports whether a workflow may have the named step. The steps of a workflow that is a Go function are
 // known only from its results, so it may have any step if none of its iterations has run to its end.
 func (e *Ending) mayHaveStep(workflow, step string) bool {
-	if planned := e.Course.Steps(workflow); planned != nil {
+	if planned := e.Course.Steps(workflow); planned != nil { // Course has the job's time series and planned steps.
 		return slices.ContainsFunc(planned, func(s series.Step) bool { return s.Name == step })
 	}
 	if w := e.resultOf(workflow); w != nil && len(w.Steps) > 0 {
@@ -160,6 +160,7 @@ func neverDueWorkflows(r *protocol.JobResult) []string {
 	return names
 }
 
+// hasStarted reports whether a shard of a workflow has run, or the whole result of one of its datacenters has arrived.
 func hasStarted(r *protocol.JobResult, w *protocol.WorkflowResult) bool {
 	hasRun := func(l stats.Line) bool { return l.Workflow == w.Workflow && l.NotRun < l.Planned }
 	return slices.ContainsFunc(r.Books.Lines, hasRun) ||

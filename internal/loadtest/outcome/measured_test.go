@@ -44,6 +44,7 @@ func divided(change func(workflow string, s *load.Sample)) *Ending {
 			}
 			var t stats.Tally
 			tally.Drain(&t)
+			// K is the entry's window. Divided says that the entry counts the requests after the warm-up separately.
 			r.Measured = r.Measured.With([]*stats.Entry{{
 				Stream: stats.Stream{Datacenter: "dc-a", Workflow: name}, K: k, Divided: true,
 				Delta: t.Counts, Measures: t.Measures, Measured: t.Measured,
@@ -54,7 +55,7 @@ func divided(change func(workflow string, s *load.Sample)) *Ending {
 			windows[k].Parts = append(windows[k].Parts, stats.Part{Datacenter: "dc-a", Workflow: name, Tally: t})
 		}
 		r.Workflows = append(r.Workflows, w)
-		r.Books.Sum.Applied, _ = r.Books.Sum.Applied.Add(w.Totals)
+		r.Books.Sum.Applied, _ = r.Books.Sum.Applied.Add(w.Totals) // Books is the job's accounting.
 	}
 	r.Books.Sum.Planned = r.Planned
 	course.Callbacks().Windows(windows)
@@ -83,7 +84,7 @@ func TestReportsShowTheFiguresOfTheThresholds(t *testing.T) {
 		require.Contains(t, e.printed(false), text)
 	}
 	d := e.Document()
-	require.InEpsilon(t, 5010, *d.Latency.P95, 0.01, "the released fields keep their meaning")
+	require.InEpsilon(t, 5010, *d.Latency.P95, 0.01, "Latency must still include the warm-up")
 	require.InEpsilon(t, 10, *d.AsMeasured().Latency.P95, 0.01)
 	require.InEpsilon(t, 101, d.Measured.Throughput, 0.01)
 	require.Less(t, d.Measured.Latency.Intervals["p95"][1], 11.0)

@@ -15,7 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// result returns a job result whose accounting balances: 100 planned, 90 ok, 6 failed, 4 not started.
+// result returns a job result whose accounting (Books) balances: 100 planned, 90 ok, 6 failed, 4 not started. Applied
+// has the counts that the gate has taken into its totals.
 func result(state protocol.JobState) *protocol.JobResult {
 	r := &protocol.JobResult{
 		Job: "j1", Name: "quickstart", State: state, Revision: 1, Planned: 100, Elapsed: 10 * time.Second,
@@ -157,7 +158,7 @@ func TestEveryExitCodeHasOneMeaning(t *testing.T) {
 }
 
 func TestThresholdsAreCrossedOnlyBeyondTheirLimit(t *testing.T) {
-	r, course := result(protocol.JobCompleted), series.New(series.Config{})
+	r, recorder := result(protocol.JobCompleted), series.New(series.Config{})
 	r.Unwindowed = stats.Counts{OK: 2}
 	r.Unwindowed.NotSent[stats.Cancelled] = 50 // these have no result that could be late
 	r.Books.Sum.WorkerLost, r.Books.Sum.NotRun, r.Books.Sum.Applied.NotSent[stats.CutOff] = 1, 1, 1
@@ -166,14 +167,14 @@ func TestThresholdsAreCrossedOnlyBeyondTheirLimit(t *testing.T) {
 		Unwindowed: 0.02, NotStarted: 0.04, Failed: 0.06, SendLagP99: time.Millisecond, WorkerLost: 0.03,
 		NoResources: 0.03,
 	}
-	for _, v := range thresholdsOf(r, at, course) {
+	for _, v := range thresholdsOf(r, at, recorder) {
 		require.False(t, v.Crossed, "%s is at its limit", v.Name)
 	}
 	below := threshold.Set{
 		Unwindowed: 0.019, NotStarted: 0.039, Failed: 0.059, SendLagP99: 9 * time.Microsecond, WorkerLost: 0.029,
 		NoResources: 0.029,
 	}
-	thresholds := thresholdsOf(r, below, course)
+	thresholds := thresholdsOf(r, below, recorder)
 	require.Len(t, thresholds, 6)
 	for _, v := range thresholds {
 		require.True(t, v.Crossed, v.Name)
@@ -182,7 +183,7 @@ func TestThresholdsAreCrossedOnlyBeyondTheirLimit(t *testing.T) {
 	require.Equal(t, "2% (2 of 100)", thresholds[0].Seen)
 	require.Equal(t, "1.9%", thresholds[0].Limit)
 	require.Equal(t, "10µs", thresholds[3].Seen)
-	require.Len(t, thresholdsOf(&protocol.JobResult{}, at, course), 6, "a job that planned nothing divides by nothing")
+	require.Len(t, thresholdsOf(&protocol.JobResult{}, at, recorder), 6, "an empty job causes no division by zero")
 }
 
 func TestTheSummaryOfARun(t *testing.T) {
@@ -237,6 +238,7 @@ func TestTheSummaryNamesWhatIsMissing(t *testing.T) {
 	} {
 		require.Contains(t, text, line)
 	}
+	// The lost worker now reports back, with 3 requests that the gate has not counted (Refused).
 	r.Lost[0].Answered, r.Lost[0].Refused, r.Lost[0].Next = true, stats.Counts{OK: 3}, "w3"
 	require.Contains(t, e.printed(false), "it sent 3 more requests than are counted; w3 took over\n")
 	withSteps := *r
@@ -264,7 +266,7 @@ func TestLostLoadIsOneNumber(t *testing.T) {
 	require.EqualValues(t, 10, d.NotSent["worker_lost"])
 	sum := d.Reconciliation[len(d.Reconciliation)-1]
 	require.Equal(t, 10.0, sum["worker_lost"])
-	require.Equal(t, 4.0, sum["not_sent"], "the rest")
+	require.Equal(t, 4.0, sum["not_sent"], "the unsent requests without the lost load")
 	require.Contains(t, d.Thresholds[4].Seen, "(10 of 110)")
 	require.Contains(t, e.printed(false), "10 x the worker was lost")
 }
@@ -321,7 +323,7 @@ func TestTheJSONResultHasWhatTheSummarySays(t *testing.T) {
 		require.Equal(t, "connection refused", causes[1].(map[string]any)["cause"])
 	}
 	require.Equal(t, "dc-a", workflow["datacenters"].([]any)[0].(map[string]any)["name"])
-	require.Contains(t, string(text), "\"lost\": [", "what is empty is a list, too")
+	require.Contains(t, string(text), "\"lost\": [", "lost is a JSON list")
 }
 
 func TestTheSummaryHasEveryWorkflow(t *testing.T) {
@@ -343,7 +345,7 @@ func TestTheSummaryHasEveryWorkflow(t *testing.T) {
 `)
 	wf.State = protocol.EndCancelled
 	e.Status = protocol.JobStatus{}
-	require.Contains(t, e.printed(false), "  wf         CANCELLED", "as the result has it")
+	require.Contains(t, e.printed(false), "  wf         CANCELLED", "without a status, the state is from the result")
 }
 
 func TestAStatusSaysWhatIsWaitedForAndWhatIsLost(t *testing.T) {

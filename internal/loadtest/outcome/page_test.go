@@ -24,7 +24,7 @@ func TestResultsPageNamesEveryField(t *testing.T) {
 	e.Plan = Plan(protocol.JobSpec{Workflows: []protocol.WorkflowSpec{{
 		Target: load.Target{Method: "GET", URL: "/"}, Plan: load.Plan{Rate: load.PerSecond(1), Duration: time.Second},
 	}}})
-	e.Course = courseOf(6)
+	e.Course = courseOf(6) // the job's time series, here of 6 seconds
 	results, err := e.JSON()
 	require.NoError(t, err)
 	status, err := statusJSON(skipping())

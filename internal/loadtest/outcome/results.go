@@ -40,6 +40,9 @@ func (e *Ending) Document() *results.Document {
 }
 
 // totals returns the document without its exit code and its measured part.
+//
+// r.Books is the gate's accounting of the planned arrivals, and Applied has the arrivals that the gate has counted. The
+// latency of a request runs from its planned start; its Service time runs from when it was sent.
 func (e *Ending) totals() *results.Document {
 	r, requests := e.Result, e.Result.InRequests()
 	sum, causes := e.sumWithAllSteps()

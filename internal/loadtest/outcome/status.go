@@ -41,6 +41,7 @@ func WithStatus(r protocol.JobResult, status protocol.JobStatus) *protocol.JobRe
 		r.State = protocol.JobCompleting
 	}
 	r.Planned, r.Elapsed, r.Measured = status.Planned, status.Elapsed, status.Measured
+	// Books is the job's reconciliation of the planned arrivals with the counts that the gate has applied.
 	r.Causes, r.Books.Sum.Planned, r.Books.Sum.Applied = status.Causes, status.Planned, status.Totals
 	if status.Requests != nil {
 		requests := stats.Requests{Counts: status.Requests.Counts, Causes: status.Requests.Causes}
@@ -52,7 +53,8 @@ func WithStatus(r protocol.JobResult, status protocol.JobStatus) *protocol.JobRe
 	return &r
 }
 
-// LiveDocument is Document for a job that has no result yet, and so no verdict.
+// LiveDocument is like Ending.Document, for a job that has no result yet, and so no verdict. The status's field
+// Degraded describes what the job has lost so far, such as workers.
 func (e *Ending) LiveDocument() *results.Document {
 	d, s := e.Document(), &e.Status
 	counts, _, _ := s.InRequests()

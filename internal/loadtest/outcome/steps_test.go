@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// play returns the Ending of a workflow "buy" with 10 iterations a second for 5 s. Each argument describes one second,
-// and names the steps that have 10 requests in that second.
+// play returns the Ending (the result, with the time series in Course) of a workflow "buy" with 10 iterations a second
+// for 5 s. Each argument describes one second, and names the steps that have 10 requests in that second.
 func play(seconds ...string) *Ending {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 5 * time.Second}
 	course := series.New(series.Config{

@@ -42,7 +42,7 @@ func Summary(whole *results.Document, verbose bool) string {
 	outcomeLines(&b, d)
 	discrepancies(&b, d)
 	timesLine(&b, "response time", &d.Latency)
-	timesLine(&b, "  without delay", &d.Service)
+	timesLine(&b, "  without delay", &d.Service) // measured from the actual send
 	phaseLines(&b, d, verbose)
 	timesLine(&b, "generator delay", &d.SendLag)
 	iterationLines(&b, d.Iterations)
@@ -315,12 +315,12 @@ func rateOf(perSecond float64) string {
 	return ", " + results.RateText(perSecond)
 }
 
-// shareOf returns n as a percentage of all, in parentheses. The last argument is a suffix, such as " of the plan".
-func shareOf(n, all uint64, of string) string {
+// shareOf returns n as a percentage of all, in parentheses. suffix is a text such as " of the plan".
+func shareOf(n, all uint64, suffix string) string {
 	if all == 0 {
 		return ""
 	}
-	return " (" + percent(float64(n)/float64(all)) + of + ")"
+	return " (" + percent(float64(n)/float64(all)) + suffix + ")"
 }
 
 // Milliseconds formats a time of a result as Duration does, or as a dash if nothing was measured.

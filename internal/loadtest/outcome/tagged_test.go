@@ -38,11 +38,12 @@ func TestAThresholdOnATagCoversAllWorkflowsAndStepsWithThatTag(t *testing.T) {
 		buy.Tally.Step(step, sample(ms))
 		buy.Tally.Request(sample(ms))
 	}
-	course := series.New(series.Config{Window: time.Second})
+	course := series.New(series.Config{Window: time.Second}) // the time series of the job
 	course.Callbacks().Windows([]stats.Window{{K: 1000, Revision: 1, Parts: []stats.Part{buy, plain}}})
 	r := &protocol.JobResult{Workflows: []protocol.WorkflowResult{{Workflow: "plain"}, {Workflow: "buy"}}}
 	r.Workflows[0].Count("dc", &plain.Tally)
 	r.Workflows[1].Count("dc", &buy.Tally)
+	// Books is the job's accounting. Applied has the counts that the gate has taken into its totals.
 	r.Books.Lines = []stats.Line{{Datacenter: "dc", Workflow: "plain", Planned: 1, Applied: plain.Tally.Counts}}
 
 	for text, want := range map[string]string{
@@ -75,12 +76,12 @@ func TestAThresholdOnATagCoversAllWorkflowsAndStepsWithThatTag(t *testing.T) {
 }
 
 // Requests that a job's deadline has interrupted do not cross the threshold for unwindowed results. If other results
-// cross it, the explanation names the deadline.
+// cross it, the explanation names the deadline. shares returns the thresholds that every job has.
 func TestADeadlineIsNotBlamedOnLateResults(t *testing.T) {
 	r := result(protocol.JobTimeout)
 	r.Unwindowed = stats.Counts{Interrupted: 50}
 	limits := threshold.Set{Unwindowed: 0.01}
-	require.False(t, shares(r, limits, 0)[0].Crossed, "they have no response times to show")
+	require.False(t, shares(r, limits, 0)[0].Crossed, "interrupted requests have no response times")
 	r.Unwindowed.OK = 10
 	require.Contains(t, shares(r, limits, 0)[0].Meaning, "the deadline")
 }

@@ -23,7 +23,8 @@ const (
 )
 
 // Judge compares the result with the job's thresholds, and sets e.Thresholds. Each user-defined condition is judged on
-// its part, the requests that it selects.
+// its part, the requests that it selects. The result's Books account for the planned arrivals, in one line for each
+// shard and in their sum. e.Course is the job's time series.
 func (e *Ending) Judge(t threshold.Set) {
 	r := e.Result
 	e.recognizeAbort(&t)
@@ -79,7 +80,7 @@ func (e *Ending) Judge(t threshold.Set) {
 // it.
 func (e *Ending) abortOf(p *part) results.Threshold {
 	// A window may close early, before a workflow begins in it. An entry that the gate would otherwise have waited for
-	// does not count as late here.
+	// does not count as late here. ByInterim says that interim totals, which may lack some workers, caused the abort.
 	aborted, wereLate := *e.Aborted, e.Result.Lateness.Max() > stats.DefaultConfig().ClosingTolerance || e.ByInterim
 	if aborted.InFlight { // The abort has interrupted the hanging requests, so the final response times lack them.
 		times := repeated(time.Duration(p.condition.Limit*(1+2*stats.RelativeError)), p.Counts.Interrupted)
@@ -151,6 +152,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 			Seen:    delay.Round(10 * time.Microsecond).String(),
 			Meaning: "the load generator was too slow: response times are unreliable",
 		},
+		// absenceIn returns for how long virtual users should have run but did not.
 		lostShare(t.WorkerLost, lost, r.Planned, absenceIn(r, r.Books.Lines), whyLost),
 		share(noResources, t.NoResources, sum.Applied.NoResources, r.Planned,
 			"the load generator had too few files, ports or memory: requests were not sent"),

@@ -73,7 +73,8 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 	f := figuresOf(c, e.Course, known.measured, known.warmUp, known.figures)
 	p := &part{f, c, limits, known, e.linesOf(c), len(e.Status.Changes) > 0}
 	if c.Selector != "" {
-		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result)) // cannot overflow: the result has both
+		// Unplaced has the requests that are not in the part's counts, but may belong there.
+		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result))
 	}
 	if c.Iteration && !known.exact {
 		ended, _ := p.sum(func(l *stats.Line) uint64 { return l.Applied.Measured() })
@@ -128,6 +129,7 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	_, n := p.sum(func(l *stats.Line) uint64 {
 		return less(unsent(l), neverDue(p.result, []stats.Line{*l})) + l.Unknown + l.Missing
 	})
+	// Uncounted says that a shard may have executed any number of further arrivals.
 	if slices.ContainsFunc(p.lines, func(l stats.Line) bool { return l.Uncounted }) {
 		n, unreported = math.Inf(1), math.Inf(1)
 	}
@@ -139,7 +141,7 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	if p.span.ByWindows && p.condition.Figure == threshold.PerSecond && slices.ContainsFunc(p.result.Lost, p.has) {
 		isWithin = false
 	}
-	g.Untimed = !isWithin
+	g.Untimed = !isWithin                     // It is unknown for how long the load was due.
 	if n > 0 && p.isChanged && p.warmUp > 0 { // A worker that follows a change late sends later load in the warm-up.
 		g.Planned = math.Inf(1)
 	}
@@ -225,6 +227,7 @@ func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 
 // lateStart returns the gap that load which has started late leaves: the measured duration may be too long.
 func lateStart(p *part) (g threshold.Gap, isTolerated bool) {
+	// Punctual says that the load may really have been on time.
 	return threshold.Gap{Shorter: time.Duration(float64(p.Span) * p.lateShare()), Punctual: true}, true
 }
 
@@ -260,6 +263,8 @@ func stallOf(
 	m *stats.Measures, timeouts uint64, tolerance, interval time.Duration, perArrival float64,
 ) (g threshold.Gap) {
 	delay, counted := &m.SendLag, float64(m.Stalls.Count())
+	// Touched is the number of response times that a stall may have lengthened, each by at most Inflation. Excused is
+	// the number of errors that a stall may have caused.
 	g.Touched, g.Inflation = counted, m.Stalls.Max()
 	g.Excused = min(counted, float64(timeouts)) // A stall can use up a request's timeout, but changes no status.
 	if delay.Max() <= tolerance {

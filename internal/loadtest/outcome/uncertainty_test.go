@@ -52,6 +52,7 @@ func TestAStallDoesNotHideABrokenTarget(t *testing.T) {
 		require.Equal(t, c.want, e.ExitCode(), e.printed(false))
 		set := conditions(t, e.WarmUp, c.text+" or abort after 1s")
 		set.SendLagP99 = 100 * time.Millisecond
+		// Course is the job's time series, and Measured has its totals after the warm-up.
 		require.Equal(t, c.want == exitcode.Failed, Violated(set, e.Course, e.Result.Measured) != nil, "%+v", c)
 	}
 }
@@ -75,6 +76,7 @@ func TestALostWorkerDoesNotHideABrokenTarget(t *testing.T) {
 	for failing, want := range map[int]int{1: exitcode.Failed, 2: exitcode.Failed, 50: exitcode.Incomplete} {
 		e := withStall(failing, time.Millisecond)
 		r := e.Result
+		// Books compares the planned arrivals with the counted ones, in one Line for each shard.
 		r.Books.Lines = []stats.Line{{Workflow: "wf", Planned: 3000, WorkerLost: 1900, Unknown: 100}}
 		r.Books.Sum.WorkerLost, r.Books.Sum.Unknown, r.Planned = 1900, 100, 3010
 		require.Equal(t, want, judgedBy(t, e, "error_rate < 1%").ExitCode(), e.printed(false))
@@ -178,13 +180,14 @@ func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
 			}
 		}), "error_rate < 0.1%")
 		require.Equal(t, want, e.ExitCode(), e.printed(false))
-		require.Greater(t, e.Thresholds[len(e.Thresholds)-1].Range.Top(), 0.001, "the range also has tolerated loss")
+		require.Greater(t, e.Thresholds[len(e.Thresholds)-1].Range.Top(), 0.001,
+			"the upper bound counts interrupted requests as errors, even if their number is tolerated")
 	}
 }
 
 // A workflow cannot start if a response has lacked a value that it needs, such as a token. That is the target's fault.
 func TestAWorkflowThatCannotStartFailsTheJob(t *testing.T) {
-	e := withLoss(stats.Line{}, false)
+	e := withLoss(stats.Line{}, false) // a completed job, whose requests have all succeeded
 	r := e.Result
 	r.State = protocol.JobPartial
 	for name, end := range map[string]protocol.EndState{"cart": protocol.EndFailed, "next": protocol.EndSkipped} {
@@ -203,6 +206,7 @@ func TestAWorkflowThatCannotStartFailsTheJob(t *testing.T) {
 func TestALateWorkerDoesNotFailARateThreshold(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 2, To: 2, For: 10 * time.Second})
 	for isLate, want := range map[bool]int{true: exitcode.Unreliable, false: exitcode.Failed} {
+		// Each w is a second in which the workflow wf sends 10 requests.
 		e := sequence{seconds: "wwwwwwwwww", steps: true}.run()
 		e.Course = series.New(series.Config{Window: time.Second, Plans: map[string]load.Plan{"wf": plan}})
 		for k := range int64(18) {

@@ -34,6 +34,7 @@ func (p *part) absence() absence {
 	a := absenceIn(p.result, p.lines)
 	for i := range p.lines {
 		l := &p.lines[i]
+		// p.course is the job's time series, which shows how much of a workflow fell into the warm-up.
 		a.planned = less(a.planned, uint64(float64(l.UserTime)*p.course.WarmUpShare(l.Workflow, p.warmUp)))
 	}
 	a.planned = max(a.planned, a.lost)
@@ -64,6 +65,7 @@ func (a absence) requests(sent uint64) float64 {
 
 // lacksUsers reports whether users may have sent any number of further requests, because the job has no final result.
 func (e *Ending) lacksUsers() bool {
+	// A plan is Closed if it has a fixed number of users in place of a rate.
 	isUncounted := func(p results.Plan) bool { return p.Closed && p.Planned == 0 }
 	return !e.Result.State.Terminal() && slices.ContainsFunc(e.Plan, isUncounted)
 }

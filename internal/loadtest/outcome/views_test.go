@@ -32,6 +32,7 @@ func TestViewsCountAnUnsentIterationWithAllItsSteps(t *testing.T) {
 	}
 	w.Count("dc", &tally)
 	r := &protocol.JobResult{State: protocol.JobCancelled, Planned: 50, Workflows: []protocol.WorkflowResult{w}}
+	// Books compares the planned arrivals with what was counted (Applied), in total and in a line for each shard.
 	r.Books.Sum = stats.Line{Planned: 50, Applied: tally.Counts, WorkerLost: 20}
 	r.Books.Lines = []stats.Line{{Workflow: "buy", Planned: 50, Applied: tally.Counts, WorkerLost: 20}}
 	d := (&Ending{Result: r}).Document()
@@ -49,6 +50,8 @@ func TestOtherClientsRecognizeAnAbort(t *testing.T) {
 	set, err := jobfile.ThresholdsOf([]string{"wf"}, nil, []string{"p50 < 1ms or abort", "p99 < 1ms"})
 	require.NoError(t, err)
 	crossed := &results.Threshold{Name: "p50", Limit: "< 1ms", Seen: "48ms"}
+	// ByInterim says that interim totals have crossed the threshold. Unguarded says that the job was cancelled because
+	// its thresholds with "or abort" could not be checked.
 	for reason, want := range map[string]Ending{
 		AbortReason(crossed, false):     {Aborted: crossed},
 		AbortReason(crossed, true):      {Aborted: crossed, ByInterim: true},
@@ -57,6 +60,7 @@ func TestOtherClientsRecognizeAnAbort(t *testing.T) {
 		"interrupted":                   {},
 	} {
 		judged := func(e Ending) *results.Document {
+			// Course is the job's time series.
 			e.Result, e.Course = result(protocol.JobCancelled), series.New(series.Config{})
 			e.Result.Message = "cancelled: " + reason
 			e.Judge(set)

@@ -61,14 +61,14 @@ func (p *Policy) Rights(client string) gate.Rights {
 	if _, taken := p.TeamRights(client); taken {
 		rights.Group = "client " + client // a client named like a team must not get that team's jobs
 	}
-	if of := p.teamOf(client); of != nil {
-		rights = of.rights
+	if t := p.teamOf(client); t != nil {
+		rights = t.rights
 	} else if !p.operators.has(client) {
 		rights.Check = func(*protocol.JobSpec) error {
 			return fmt.Errorf("client %s is in no team of the gate's policy", client)
 		}
 	}
-	rights.All = p.operators.has(client)
+	rights.All = p.operators.has(client) // operators see and cancel all jobs
 	return rights
 }
 

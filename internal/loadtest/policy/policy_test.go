@@ -36,6 +36,7 @@ func TestWhatClientsMayDo(t *testing.T) {
 	} {
 		rights := p.Rights(client)
 		require.Equal(t, group, rights.Group, client)
+		// All is the right of operators to see and cancel all jobs.
 		require.Equal(t, client == "ann", rights.All, client)
 	}
 	ben := p.Rights("ben")
@@ -109,5 +110,5 @@ func TestAPolicyOfTheReleasedVersionIsRead(t *testing.T) {
 	want := gate.Rights{Group: "shop", MaxPriority: 5, Jobs: 5, Rate: 2000, Datacenters: []string{"dc"}}
 	require.Equal(t, want, shop)
 	require.True(t, p.Rights("root").All)
-	require.Nil(t, p.Logins(), "its pages stay open")
+	require.Nil(t, p.Logins(), "without logins, everybody may open the gate's web pages")
 }

@@ -6,7 +6,7 @@ import "time"
 const afterFailure = 0.95
 
 // confirmLength returns the length of a step (a period of load at one rate) that confirms a result. It is longer than
-// all other steps.
+// all other steps. c.Journey is the time from the first request of an iteration to its last request.
 func (c Config) confirmLength() time.Duration { return c.Journey + c.measuring()/4 }
 
 // confirm decides what the search does next. found is the result of the short steps, tests has the long steps that have
@@ -26,7 +26,7 @@ func confirm(c Config, found Decision, tests []Step, left time.Duration) Decisio
 		case s.Holds():
 			found.Estimate = next.Estimate
 			return found
-		case !s.Late:
+		case !s.Late: // A step in which the load generator sent too late says nothing about the target.
 			found.State, next.Rate = Found, max(afterFailure*s.Rate, c.Lowest)
 			next.Estimate = Estimate{Rate: next.Rate, Low: next.Rate, High: s.Rate}
 		}

@@ -114,6 +114,7 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 			at = float64(i+1) / d.Rate
 		}
 	}
+	// Bad counts the requests that were too slow or failed, and Allowed is its limit.
 	s.Allowed, s.Took = max(s.Requests/100, 0.5), time.Duration(last*float64(time.Second))+100*time.Millisecond
 	var means []time.Duration
 	for k := range sums {
@@ -127,6 +128,6 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 	if !q.endless && Grows(means, part, q.limit) {
 		s.Bad = s.Requests
 	}
-	s.Late = s.Bad > s.Allowed && late > whole/2
+	s.Late = s.Bad > s.Allowed && late > whole/2 // the load generator is to blame
 	return s
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// config returns the settings of a search. For is its time, and Allowed is the share of requests that may be too slow
+// or fail.
 func config() Config {
 	return Config{Start: 10, Lowest: 1, Highest: 1e6, For: 110 * time.Second, Allowed: 0.01}
 }
@@ -26,7 +28,7 @@ func search(t *testing.T, c Config, q queue, seed uint64) (Decision, []Step) {
 		d := Plan(c, steps)
 		if d.State != Searching {
 			require.LessOrEqual(t, len(steps), 50)
-			require.Less(t, spent(steps), c.For+c.For/5, "the last step may have to wait for answers")
+			require.Less(t, spent(steps), c.For+c.For/5, "the last step may have to wait for responses")
 			require.LessOrEqual(t, d.Low, d.Estimate.Rate)
 			require.GreaterOrEqual(t, d.High, d.Estimate.Rate)
 			return d, steps
@@ -36,6 +38,7 @@ func search(t *testing.T, c Config, q queue, seed uint64) (Decision, []Step) {
 		require.Greater(t, d.Length, d.WarmUp)
 		for i, s := range steps {
 			holdsAsMuch := func(other Step) bool { return other.Holds() && other.Rate >= s.Rate }
+			// Late marks a step that has failed because the load generator sent too late.
 			if !s.Holds() && !s.Late && !slices.ContainsFunc(steps, holdsAsMuch) {
 				require.LessOrEqual(t, d.Rate, s.Rate, "beyond step %d, which has failed", i)
 			}
@@ -53,14 +56,14 @@ func TestNoRateHoldsIfSomeRequestsFailAtAnyRate(t *testing.T) {
 			none++
 		}
 	}
-	require.Greater(t, none, 85, "the others are lucky in a long step")
+	require.Greater(t, none, 85, "only a few searches may pass a step by chance")
 }
 
 // With a fixed service time, a queue sustains the full capacity of its servers. With random arrivals and service times,
 // the p99 reaches its limit at a lower rate, and takes many requests to measure. The interval must reflect that
 // uncertainty.
 func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
-	seeds := need.Of(5, 150)
+	seeds := need.Of(5, 150) // 5 in a quick test run, otherwise 150
 	const ms = time.Millisecond
 	for _, c := range []struct {
 		name         string
@@ -129,7 +132,7 @@ func TestSearchReportsASaturatedLoadGenerator(t *testing.T) {
 	d, _ := search(t, config(), fast, 1)
 	require.Equal(t, Generator, d.State)
 	require.InEpsilon(t, 3000, d.Estimate.Rate, 0.25)
-	require.True(t, math.IsInf(d.High, 1), "the target may hold more")
+	require.True(t, math.IsInf(d.High, 1), "the target may sustain a higher rate")
 }
 
 // A pause of the load generator's machine makes a step fail at a low rate. That must not end the search there.
@@ -142,7 +145,7 @@ func TestOneDisturbedStepDecidesNothing(t *testing.T) {
 		for ; d.State == Searching; d = Plan(config(), steps) {
 			s := q.run(d, random)
 			if len(steps) == disturbed {
-				s.Bad = s.Requests / 4
+				s.Bad = s.Requests / 4 // Bad counts the requests that were too slow or failed
 			}
 			steps = append(steps, s)
 		}
@@ -178,7 +181,7 @@ func TestOnlySteadilyGrowingResponseTimesCountAsOverload(t *testing.T) {
 		}
 		return Grows(means, time.Second/4, 200*time.Millisecond)
 	}
-	require.True(t, grows(20, 23, 25, 28, 30, 33, 35), "10 ms a second are 300 in half a minute")
+	require.True(t, grows(20, 23, 25, 28, 30, 33, 35), "a growth of 10 ms a second soon exceeds the limit")
 	require.False(t, grows(20, 20, 21, 20, 21, 20, 20), "steady")
 	require.False(t, grows(20, 60, 25, 80, 30, 20, 35), "noise")
 	require.False(t, grows(20, 21), "too short")
@@ -188,7 +191,7 @@ func TestOnlySteadilyGrowingResponseTimesCountAsOverload(t *testing.T) {
 func TestEachStepAllowsForTheLengthOfAnIteration(t *testing.T) {
 	plain, c := config(), config()
 	c.Journey = 40 * time.Second
-	c.For += c.Waiting()
+	c.For += c.Waiting() // the time that the search spends on waiting for iterations to finish
 	require.Equal(t, Plan(plain, nil).WarmUp+c.Journey, Plan(c, nil).WarmUp)
 	require.Equal(t, Plan(plain, nil).Length+c.Journey, Plan(c, nil).Length)
 

@@ -19,7 +19,7 @@ type chart struct {
 type line struct {
 	Name   string
 	Class  string // the CSS class that gives the line its colour
-	Rest   string // the value for the whole job
+	Rest   string // the value for the whole job, which the legend shows by default
 	Path   string // SVG path, 1000 wide and 100 high
 	Area   string // the path of the area under it, if it has one
 	Points string // the values as text, separated by |

@@ -12,14 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// section is a group of charts with a heading.
+// section is a group of charts with a heading. In each line of a chart, Class is the CSS class that gives the line its
+// colour, and Rest is the value for the whole job, which the legend shows.
 type section struct {
 	Title  string
 	Charts []chart
 }
 
-// sectionsOf returns all charts of a job. d must come from Document.AsMeasured, so that the legends agree with the
-// figures at the top of the page.
+// sectionsOf returns all charts of a job. d must come from Document.AsMeasured, which puts in the totals without the
+// warm-up (d.Measured), so that the legends agree with the figures at the top of the page.
 func sectionsOf(d *results.Document) []section {
 	s := d.Series
 	if s == nil || len(s.Points) == 0 {
@@ -100,7 +101,7 @@ func warmUpSteps(d *results.Document) float64 {
 	if d.WarmUpMS == 0 {
 		return 0
 	}
-	return (d.Series.LoadMS + d.WarmUpMS) / d.Series.StepMS
+	return (d.Series.LoadMS + d.WarmUpMS) / d.Series.StepMS // LoadMS is when the load began
 }
 
 // total sums a count over the points. If the totals leave out the warm-up, so does the sum: the point in which the

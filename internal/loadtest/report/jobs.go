@@ -29,7 +29,7 @@ func (j Job) Badge() badge {
 		return verdictBadge(h.Verdict)
 	case j.Place > 0:
 		return badge{"", fmt.Sprintf("%s, place %d in the queue", state, j.Place)}
-	case h.Paused || h.HasLost || h.Stale:
+	case h.Paused || h.HasLost || h.Stale: // load was lost, or figures are stale
 		return badge{"warn", state}
 	default:
 		return badge{"", state}

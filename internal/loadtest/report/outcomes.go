@@ -51,7 +51,8 @@ func (p *page) IsOfWarmUp(f results.Failure) bool {
 		hasCause := func(c results.Cause) bool { return c.Cause == f.Cause && c.Count > 0 }
 		return w.Name == f.Workflow && slices.ContainsFunc(w.Causes, hasCause)
 	})
-	if !isMeasured || p.Series == nil || len(p.Clocks) > 0 { // Timestamps cannot be compared if a wall clock was wrong.
+	// p.Clocks lists the wall clocks that were wrong. Timestamps cannot be compared if there was such a clock.
+	if !isMeasured || p.Series == nil || len(p.Clocks) > 0 {
 		return !isMeasured
 	}
 	sent := f.At.Add(-results.Duration(f.TookMS))

@@ -174,7 +174,7 @@ func TestOldestResultFileShowsDashesForMissingCounts(t *testing.T) {
 	d, err := results.Read(filepath.Join("../../../testdata/released", "afa659d", "results.json"))
 	require.NoError(t, err)
 	page := written(t, d)
-	require.Contains(t, page, `<td class="n">1,039</td><td class="n">–</td>`, "none is not 0")
+	require.Contains(t, page, `<td class="n">1,039</td><td class="n">–</td>`, "a missing count is a dash, not 0")
 	require.Contains(t, page, `<td class="n">99ms</td><td>COMPLETED</td>`)
 }
 

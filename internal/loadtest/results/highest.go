@@ -34,7 +34,8 @@ const (
 
 // RateStep is what was measured at one rate of a search, after its warm-up.
 type RateStep struct {
-	Rate     float64  `json:"rate" jsonschema:"as planned"`
+	Rate float64 `json:"rate" jsonschema:"as planned"`
+	// Answered is the number of responses a second.
 	Answered float64  `json:"answered" jsonschema:"a second, while the load was due"`
 	Seconds  float64  `json:"seconds" jsonschema:"with the warm-up, until all had ended"`
 	Requests uint64   `json:"requests" jsonschema:"sent in the whole step"`

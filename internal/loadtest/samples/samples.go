@@ -47,15 +47,16 @@ type Table struct {
 }
 
 // Create starts a table. write is called in a goroutine, with a function that writes the content and returns after
-// Close. marked begins the table with a byte order mark, which Excel needs for names beyond ASCII.
-func Create(write func(fill func(io.Writer) error) error, marked bool) *Table {
-	return create(write, marked, maxBlocks, &spool{})
+// Close. withBOM begins the table with a byte order mark, which Excel needs for names beyond ASCII.
+func Create(write func(fill func(io.Writer) error) error, withBOM bool) *Table {
+	return create(write, withBOM, maxBlocks, &spool{})
 }
 
-// create is Create with queues of waiting blocks each, and with the temporary file overflow between the queues.
-func create(write func(fill func(io.Writer) error) error, marked bool, waiting int, overflow *spool) *Table {
+// create is like Create. waiting is the capacity of each of the two queues, in blocks. overflow is the temporary file
+// between the queues, which passes the blocks on in order.
+func create(write func(fill func(io.Writer) error) error, withBOM bool, waiting int, overflow *spool) *Table {
 	t := &Table{blocks: make(chan []byte, waiting), written: make(chan error, 2)}
-	if marked {
+	if withBOM {
 		t.block = append(t.block, "\ufeff"...)
 	}
 	t.block = append(t.block, header...)

@@ -38,6 +38,7 @@ func (s sending) Run(_ context.Context, _ core.Env, _ load.Assignment, to load.R
 
 func TestEachRequestIsARow(t *testing.T) {
 	var out bytes.Buffer
+	// The argument true makes the table begin with a byte order mark.
 	table := Create(func(fill func(io.Writer) error) error { return fill(&out) }, true)
 	var tally load.Tally
 	at := core.Instant(30 * time.Minute)
@@ -77,7 +78,7 @@ func TestEachRequestIsARow(t *testing.T) {
 	}, all[1:])
 	var counted stats.Tally
 	tally.Drain(&counted)
-	require.EqualValues(t, 3, counted.Counts.Failed, "everything is passed on")
+	require.EqualValues(t, 3, counted.Counts.Failed, "the table forwards every sample to the tally")
 }
 
 // addRows adds n numbered rows. Each is large enough to fill one of the table's buffers (blocks).
@@ -102,6 +103,8 @@ func requireRows(t *testing.T, table io.Reader, n int) {
 func TestAStalledOutputLosesNoRowAndDelaysNoRequest(t *testing.T) {
 	var out bytes.Buffer
 	stalled, folder := make(chan struct{}), t.TempDir()
+	// create is like Create, but also takes the length of the queues in blocks, and the temporary file (spool) that
+	// holds the rows which do not fit in them.
 	table := create(func(fill func(io.Writer) error) error {
 		<-stalled
 		return fill(&out)

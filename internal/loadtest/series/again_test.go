@@ -16,7 +16,7 @@ import (
 func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(80), Duration: 2 * time.Second}
 	places := []place{{"a", "login", ""}, {"a", "buy", ""}, {"b", "login", ""}, {"b", "buy", ""}}
-	for seed := range need.Of[uint64](3, 20) {
+	for seed := range need.Of[uint64](3, 20) { // 3 seeds in a quick test run, otherwise 20
 		random := rand.New(rand.NewPCG(seed, 0))
 		r := New(Config{
 			Window: size, Plans: map[string]load.Plan{"login": plan, "buy": plan}, Datacenters: []string{"a", "b"},
@@ -39,7 +39,7 @@ func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 				continue
 			}
 			seen := r.Series()
-			r.points, r.width = nil, 0
+			r.points, r.width = nil, 0 // drops the cached points
 			require.Equal(t, r.Series(), seen, "seed %d", seed)
 		}
 	}
@@ -54,5 +54,5 @@ func TestUnchangedPointsAreNotComputedAgain(t *testing.T) {
 	require.Less(t, testing.AllocsPerRun(5, func() {
 		r.take(windowOf(MaxPoints-1, 2, 2, two...))
 		r.Series()
-	}), 200.0, "there are %d points a line", MaxPoints)
+	}), 200.0, "each line of the series has %d points, too many to recompute", MaxPoints)
 }

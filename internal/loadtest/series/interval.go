@@ -60,6 +60,7 @@ func (r *Recorder) Intervals(of Timed, from time.Duration, times *stats.Sketch) 
 	defer r.mu.Unlock()
 	var parts []stats.Sketch
 	if r.table != nil {
+		// A point of the series covers table.width windows.
 		points, step := r.timesByPoint(of), time.Duration(r.table.width)*r.config.Window
 		parts = batches(points[min(int((from+step-1)/step), len(points)):])
 	}
@@ -73,6 +74,7 @@ func (r *Recorder) Intervals(of Timed, from time.Duration, times *stats.Sketch) 
 
 // timesByPoint returns the selected times of each point of the series.
 func (r *Recorder) timesByPoint(of Timed) []stats.Sketch {
+	// The table has a line of cells for each workflow and step, and table.steps is the number of points.
 	points, cells := make([]stats.Sketch, r.table.steps), r.table.lines[place{workflow: of.Workflow, step: of.Step}]
 	for i := range cells {
 		points[i].Merge(of.ofCell(&cells[i]))
@@ -80,6 +82,7 @@ func (r *Recorder) timesByPoint(of Timed) []stats.Sketch {
 	for i := range r.recent {
 		w := &r.recent[i]
 		for j := range w.Parts {
+			// w.K is the window's number, which table.step converts to the index of its point.
 			of.add(&points[r.table.step(w.K)], w.Parts[j].Workflow, &w.Parts[j].Tally)
 		}
 	}

@@ -95,6 +95,7 @@ func TestTooLittleDataGivesNoInterval(t *testing.T) {
 	}
 	_, _, ok = interval(batches(points), 0.99)
 	require.False(t, ok, "the 99 % quantile of 60 requests is the slowest one")
+	// Timed selects the durations to measure: the response times of a workflow or a step, or the iterations.
 	_, _, ok = New(Config{}).Intervals(Timed{}, 0, nil)(0.5)
 	require.False(t, ok)
 }

@@ -68,7 +68,7 @@ type Recorder struct {
 	mixed             bool    // some statistics count as warm-up only because they were merged; see divide
 
 	points  map[place][]Point // as the last call of Series returned them
-	width   int64             // the table's width at that call
+	width   int64             // the table's width, its number of windows in a time step, at that call
 	changed int64             // no window before this index has changed since that call
 }
 
@@ -145,6 +145,7 @@ func (r *Recorder) gap(g protocol.Gap) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, w := range g.Windows {
+		// K is the index of a window.
 		known := slices.ContainsFunc(r.recent, func(o stats.Window) bool { return o.K == w.K })
 		if !known { // Keep a known window: its quantiles are worth more than the gap's newer counts.
 			r.take(stats.Window{K: w.K, Revision: w.Revision, Parts: []stats.Part{{

@@ -108,7 +108,7 @@ func TestLoadStartsWithinAWindow(t *testing.T) {
 	}
 	feed.Final(protocol.JobResult{State: protocol.JobCompleted})
 	s := r.Series()
-	require.Equal(t, 150.0, s.LoadMS)
+	require.Equal(t, 150.0, s.LoadMS) // when the load began, within the first point
 	planned := uint64(0)
 	for i := range 3 {
 		planned += *s.Points[i].Planned
@@ -183,7 +183,7 @@ func TestWarmUpIsNotMeasured(t *testing.T) {
 	all, one := measured.Of("", ""), measured.Of("dc-b", "login")
 	require.EqualValues(t, 2*396, all.Counts.Sent())
 	require.EqualValues(t, 396, one.Counts.Sent())
-	require.EqualValues(t, 800, sent(r.Series().Points), "the series has it")
+	require.EqualValues(t, 800, sent(r.Series().Points), "the series includes the warm-up")
 }
 
 func TestErrorsAreCountedByCause(t *testing.T) {
@@ -236,7 +236,7 @@ func TestLostReportsDoNotMakeTheLoadLonger(t *testing.T) {
 	feed := r.Callbacks()
 	feed.Windows([]stats.Window{windowOf(0, 1, 10, two...)})
 	feed.Gap(protocol.Gap{Windows: []protocol.WindowCounts{{K: first + 7, Revision: 1}}})
-	require.Equal(t, time.Second, spanOf(r, 0), "the rest is the wait for the last answers")
+	require.Equal(t, time.Second, spanOf(r, 0), "later windows only wait for the last responses")
 }
 
 func TestTheSpanOfACompletedJobIsItsPlannedDuration(t *testing.T) {
@@ -248,7 +248,7 @@ func TestTheSpanOfACompletedJobIsItsPlannedDuration(t *testing.T) {
 	feed.Final(protocol.JobResult{State: protocol.JobCancelled})
 	require.Equal(t, size, spanOf(r, 0))
 	feed.Final(protocol.JobResult{State: protocol.JobCompleted})
-	require.Equal(t, time.Second, spanOf(r, 0), "one request in a second is no rate of 4/s")
+	require.Equal(t, time.Second, spanOf(r, 0), "the span is the plan's second, not the one window")
 }
 
 func TestOneCauseMayHaveTwoOutcomes(t *testing.T) {
@@ -285,7 +285,7 @@ func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 	earlier.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{
 		{Datacenter: "dc-a", Workflow: "login", Tally: stats.Tally{Counts: stats.Counts{OK: 20}}},
 	}}})
-	require.Nil(t, earlier.Series().Points[0].Sent, "its workers have not reported it")
+	require.Nil(t, earlier.Series().Points[0].Sent, "the workers have not reported when requests started")
 }
 
 func TestAWorkflowThatStartsLateWithoutADependencyCountsAsLate(t *testing.T) {

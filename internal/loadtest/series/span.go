@@ -62,6 +62,7 @@ func (r *Recorder) Span(workflows []string, warmUp time.Duration) Span {
 	s.ByWindows = len(workflows) == 0
 	for _, name := range workflows {
 		if plan, known := r.config.Plans[name]; !known || plan.Iterations > 0 || hasTail(name) {
+			// lateWorker is how long sending continued after the plan's end, because a worker had started late.
 			s.ByWindows, s.Late = true, s.Late+r.lateWorker(name)
 		}
 	}
@@ -154,6 +155,8 @@ func (r *Recorder) plannedStart(workflow string, known map[string]time.Duration)
 	if isKnown {
 		return start
 	}
+	// Config.After maps a workflow to the workflows that it waits for. Without it, Config.Later only lists the
+	// workflows that wait.
 	if r.config.After == nil && slices.Contains(r.config.Later, workflow) {
 		start = r.since(r.started[workflow])
 	}

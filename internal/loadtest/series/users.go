@@ -13,6 +13,7 @@ import (
 func (r *Recorder) WarmUpShare(workflow string, warmUp time.Duration) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	// config.Later lists the workflows that wait for others. In a Closed plan, the stages count users, not a rate.
 	plan, isLater := r.config.Plans[workflow], slices.Contains(r.config.Later, workflow)
 	i := slices.IndexFunc(r.rules, func(a measured.Applied) bool { return a.Workflow == workflow })
 	if !plan.Closed || isLater && i < 0 {

@@ -73,7 +73,7 @@ func TestALedgerIsWholeWhereverItsProcessIsKilled(t *testing.T) {
 			for i, state := range states {
 				got := valueIn(t, state)
 				require.Contains(t, []string{program.before, program.after}, got, "state %d", i)
-				if copied := filepath.Join(state, "copy"); i > 0 && fileExists(copied) {
+				if copied := filepath.Join(state, "copy"); i > 0 && hasLedgerFile(copied) {
 					require.Equal(t, program.after, valueIn(t, copied), "state %d", i)
 				}
 			}
@@ -82,7 +82,7 @@ func TestALedgerIsWholeWhereverItsProcessIsKilled(t *testing.T) {
 	}
 }
 
-func fileExists(folder string) bool {
+func hasLedgerFile(folder string) bool {
 	_, err := os.Stat(filepath.Join(folder, FileName))
 	return err == nil
 }
@@ -99,6 +99,6 @@ func valueIn(t *testing.T, folder string) string {
 		found[key] = string(value[:1])
 		return nil
 	}))
-	require.Equal(t, found["a"], found["b"], "a commit is there in part")
+	require.Equal(t, found["a"], found["b"], "only a part of a commit is stored")
 	return found["a"]
 }

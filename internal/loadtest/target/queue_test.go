@@ -18,7 +18,7 @@ func TestAFullTargetLetsRequestsWait(t *testing.T) {
 	const ms = time.Millisecond
 	require.Equal(t, []time.Duration{10 * ms, 10 * ms, 20 * ms, 20 * ms, 30 * ms}, waits)
 	later := now.Add(time.Second)
-	require.Equal(t, later.Add(10*ms), q.enter(later), "nobody is left")
+	require.Equal(t, later.Add(10*ms), q.enter(later), "the earlier requests are done, so this request does not wait")
 	endless := queue{takes: 10 * time.Millisecond}
 	for range 5 {
 		require.Equal(t, now.Add(10*ms), endless.enter(now))

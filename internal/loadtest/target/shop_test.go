@@ -16,7 +16,7 @@ func TestShopSellsToUsersWhoAreLoggedIn(t *testing.T) {
 	steps := []struct {
 		request, header, body string
 		status                int
-		answer                string // a part of the response's body
+		want                  string // a part of the response's body
 	}{
 		{"POST /login", "", `{"user": "ann"}`, 200, tokenOf("ann")},
 		{"POST /login", "Content-Type: application/x-www-form-urlencoded", "user=ben", 200, tokenOf("ben")},
@@ -42,13 +42,13 @@ func TestShopSellsToUsersWhoAreLoggedIn(t *testing.T) {
 		if name, value, found := strings.Cut(step.header, ": "); found {
 			request.Header.Set(name, value)
 		}
-		answer, err := client.Do(request)
+		response, err := client.Do(request)
 		require.NoError(t, err)
-		body, err := io.ReadAll(answer.Body)
+		body, err := io.ReadAll(response.Body)
 		require.NoError(t, err)
-		require.NoError(t, answer.Body.Close())
-		require.Equal(t, step.status, answer.StatusCode, step)
-		require.Contains(t, string(body), step.answer, step)
+		require.NoError(t, response.Body.Close())
+		require.Equal(t, step.status, response.StatusCode, step)
+		require.Contains(t, string(body), step.want, step)
 		if step.status < 400 {
 			ok++
 		}

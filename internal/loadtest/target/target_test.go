@@ -56,22 +56,22 @@ func read(t *testing.T, file string) (r Report) {
 	return r
 }
 
-// shooter returns a client with its own connections, which are closed at the end of the test.
-func shooter(t *testing.T) *http.Client {
+// newClient returns a client with its own connections, which are closed at the end of the test.
+func newClient(t *testing.T) *http.Client {
 	connections := &http.Transport{}
 	t.Cleanup(connections.CloseIdleConnections)
 	return &http.Client{Transport: connections}
 }
 
 func get(t *testing.T, c *http.Client, url string) (status int) {
-	answer, err := c.Get(url)
+	response, err := c.Get(url)
 	if err != nil {
 		t.Error(err)
 		return 0
 	}
-	defer answer.Body.Close()
-	_, _ = io.Copy(io.Discard, answer.Body)
-	return answer.StatusCode
+	defer response.Body.Close()
+	_, _ = io.Copy(io.Discard, response.Body)
+	return response.StatusCode
 }
 
 // Clients open connections in advance and may never use them: the shutdown does not wait for these.
@@ -80,13 +80,13 @@ func TestShutdownDoesNotWaitForUnusedConnections(t *testing.T) {
 	conn, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
 	require.NoError(t, err)
 	defer conn.Close()
-	require.Equal(t, 200, get(t, shooter(t), url)) // accepted later, so the server knows both connections
+	require.Equal(t, 200, get(t, newClient(t), url)) // accepted later, so the server knows both connections
 	require.True(t, stop().Complete)
 }
 
 func TestReportCountsEveryRequest(t *testing.T) {
 	url, stop := start(t, Config{Fail: 0.1, Latency: time.Millisecond})
-	client := shooter(t)
+	client := newClient(t)
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	byStatus := map[int]int{}
@@ -101,12 +101,12 @@ func TestReportCountsEveryRequest(t *testing.T) {
 		})
 	}
 	all.Wait()
-	answer, err := client.Post(url+"/p0", "text/plain", strings.NewReader(strings.Repeat("x", 1<<20)))
+	response, err := client.Post(url+"/p0", "text/plain", strings.NewReader(strings.Repeat("x", 1<<20)))
 	require.NoError(t, err)
-	require.NoError(t, answer.Body.Close())
+	require.NoError(t, response.Body.Close())
 
 	r := stop()
-	require.Equal(t, map[int]int{200: 450, 500: 50}, byStatus, "the share is exact")
+	require.Equal(t, map[int]int{200: 450, 500: 50}, byStatus, "exactly a tenth of the requests must fail")
 	require.True(t, r.Complete)
 	require.EqualValues(t, 501, r.Received)
 	require.EqualValues(t, 501, r.Answered)
@@ -146,7 +146,7 @@ func TestShutdownLetsRequestsInFlightEnd(t *testing.T) {
 	require.NoError(t, err)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()
-	client, status := shooter(t), make(chan int, 1)
+	client, status := newClient(t), make(chan int, 1)
 	go func() { status <- get(t, client, "http://"+l.Addr().String()) }()
 	<-arrived
 	server.RegisterOnShutdown(func() { close(open) })
@@ -167,7 +167,7 @@ func TestShutdownByForceIsNotComplete(t *testing.T) {
 	require.NoError(t, err)
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(l) }()
-	client, failed := shooter(t), make(chan error, 1)
+	client, failed := newClient(t), make(chan error, 1)
 	go func() {
 		_, err := client.Get("http://" + l.Addr().String())
 		failed <- err
@@ -204,7 +204,7 @@ func TestPathsAreBounded(t *testing.T) {
 	}
 	r := b.report(true)
 	require.Equal(t, maxPaths, len(r.ByPath))
-	require.EqualValues(t, 7, r.ByPath[otherPath], "the place it takes is one less for others")
+	require.EqualValues(t, 7, r.ByPath[otherPath], "otherPath itself uses up one of the maxPaths entries")
 }
 
 func TestShareOfFailuresIsSpreadEvenly(t *testing.T) {
@@ -222,16 +222,16 @@ func TestShareOfFailuresIsSpreadEvenly(t *testing.T) {
 
 func TestSuccessfulResponsesHaveTheConfiguredJSON(t *testing.T) {
 	url, stop := start(t, Config{JSON: `{"token": "t"}`, Fail: 0.5})
-	client := shooter(t)
+	client := newClient(t)
 	for _, want := range []string{
 		`200 application/json {"token": "t"}`, "500 text/plain; charset=utf-8 Internal",
 	} {
-		answer, err := client.Post(url+"/login", "", nil)
+		response, err := client.Post(url+"/login", "", nil)
 		require.NoError(t, err)
-		body, err := io.ReadAll(answer.Body)
+		body, err := io.ReadAll(response.Body)
 		require.NoError(t, err)
-		answer.Body.Close()
-		got := fmt.Sprintf("%d %s %s", answer.StatusCode, answer.Header.Get("Content-Type"), body)
+		response.Body.Close()
+		got := fmt.Sprintf("%d %s %s", response.StatusCode, response.Header.Get("Content-Type"), body)
 		require.True(t, strings.HasPrefix(got, want), got)
 	}
 	require.EqualValues(t, 1, stop().OK)

@@ -11,7 +11,7 @@ const DefaultErrors = "error_rate < 1%"
 // WithDefault returns the set with DefaultErrors as its first condition. That condition covers the workflows whose
 // errors no stated threshold limits, in any datacenter. If there are no such workflows, the set is unchanged.
 func (s Set) WithDefault(workflows []string) Set {
-	if s.Stated["failed"] {
+	if s.Stated["failed"] { // the job file sets its own limit on failed requests
 		return s
 	}
 	c := Condition{Name: "error_rate", Bound: "< 1%", Figure: ErrorRate, Operator: "<", Limit: 0.01, Default: true}
@@ -30,7 +30,8 @@ func (s Set) WithDefault(workflows []string) Set {
 	return s
 }
 
-// unlimited returns the steps of a workflow whose errors no condition limits.
+// unlimited returns the steps of a workflow whose errors no condition limits. A Tagged is a selection of a workflow's
+// steps: Steps or, with AllBut, all other steps.
 func (s Set) unlimited(workflow string) Tagged {
 	rest := Tagged{Workflow: workflow, AllBut: true}
 	for i := range s.Conditions {

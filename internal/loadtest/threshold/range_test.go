@@ -66,6 +66,7 @@ func drawCondition(t *rapid.T) *Condition {
 // observe returns what Condition.Range gets to know about some requests: the measurements, and what is missing from
 // them.
 func observe(all []request) (k *Known, g Gap) {
+	// OnTime is the planned duration of the load divided by its real duration.
 	k = &Known{Times: &stats.Sketch{}, Planned: float64(len(all)), Span: span, OnTime: 1}
 	count := func(to *stats.Counts, failed bool) {
 		if failed {
@@ -105,6 +106,7 @@ func observe(all []request) (k *Known, g Gap) {
 		default:
 			count(&k.Counts, r.failed || r.stall > maxStall/2)
 			k.Times.Add(r.took + r.stall)
+			// Touched times may be too long by up to Inflation, and Excused errors may be the load generator's fault.
 			more = Gap{Touched: 1, Inflation: maxStall, Excused: 1}
 		}
 		g = g.Plus(more)

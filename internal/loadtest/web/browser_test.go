@@ -131,6 +131,7 @@ func TestLivePagesInABrowser(t *testing.T) {
 		var handler atomic.Pointer[http.HandlerFunc]
 		set := func(h http.HandlerFunc) { handler.Store(&h) }
 		page := NewPage(liveJob())
+		// Allow gives the page its buttons, such as Pause.
 		page.Allow(func(context.Context, string, string, string) ([]string, error) { return nil, nil }, "")
 		set(page.ServeHTTP)
 		url := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { (*handler.Load())(w, r) }))
@@ -153,12 +154,13 @@ func canRead(t *testing.T, page tab, served <-chan struct{}) {
 	page.awaitUpdate()
 	page.awaitText("The selected text is not updated.")
 	page.record("reading")
-	require.NotEqual(t, before, page.eval(errors), "the rest is")
+	require.NotEqual(t, before, page.eval(errors), "text that is not selected is still updated")
 	require.Equal(t, selected, page.eval(`getSelection()`))
 	require.Equal(t, "true,500,true", page.eval(`[body.checkVisibility(), body.scrollTop, summary.matches(":focus")]`))
 	require.Equal(t, "0,390", page.eval(`[document.querySelectorAll("img, h1 i").length, document.body.scrollWidth]`),
-		"users' text is text, and a long URL wraps")
+		"users' text is not interpreted as HTML, and a long URL wraps")
 	page.eval(`getSelection().removeAllRanges()`)
+	// held is the page's notice that the selected text is not updated.
 	page.await(fmt.Sprintf(`figure.isConnected && figure.innerText !== %q && held.hidden`, selected))
 }
 
@@ -174,7 +176,7 @@ func warnsOfOutages(t *testing.T, page tab, set func(http.HandlerFunc), healthy 
 	require.Contains(t, since, "Not updated since")
 	page.eval("scrollTo(0, 200)")
 	require.Equal(t, "connection", page.eval(`(r => document.elementFromPoint(r.x + 20, r.y + r.height / 2).id)(`+
-		warning+`.getBoundingClientRect())`), "nothing covers it")
+		warning+`.getBoundingClientRect())`), "no element covers the warning")
 
 	set(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "<b>it stands by", http.StatusNotFound) })
 	page.awaitText(since + ": <b>it stands by")

@@ -27,7 +27,7 @@ func TestChangesNeedTheSameOriginAndThePagesKey(t *testing.T) {
 		require.Equal(t, "w rate 5/s", workflow+" "+action+" "+rate)
 		return nil, nil
 	}
-	require.Equal(t, http.StatusNotFound, post(), "as the pages of a gate")
+	require.Equal(t, http.StatusNotFound, post(), "without Allow, a page accepts no changes")
 	page.Allow(control, "")
 	require.Equal(t, http.StatusOK, post("Sec-Fetch-Site", "same-origin"))
 	require.Equal(t, http.StatusForbidden, post("Sec-Fetch-Site", "cross-site"))

@@ -100,6 +100,7 @@ func (p *GatePages) showList(w http.ResponseWriter, r *http.Request, viewer stri
 
 // list returns the newest jobs that a viewer may see, newest first, and the datacenters.
 func (p *GatePages) list(viewer string) report.List {
+	// Keeps says that the gate stores the results of earlier jobs. A job's Place is its position in the queue.
 	list := report.List{StandsBy: p.gate.StandsBy(), Keeps: p.gate.Results() != nil}
 	var ids []string
 	for _, job := range slices.Backward(p.gate.JobsFor(viewer, maxListed)) {
@@ -175,6 +176,7 @@ func (p *GatePages) showResult(w http.ResponseWriter, r *http.Request, viewer st
 			w.Header().Set(finalHeader, "yes")
 			return report.WriteBody(out, document)
 		}
+		// OfGate adds a link to the gate's list of jobs.
 		return report.WriteWith(out, document, report.Options{OfGate: true})
 	})
 }

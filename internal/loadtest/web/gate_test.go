@@ -71,7 +71,7 @@ func TestThePageOfAForgottenJobLeadsToItsResult(t *testing.T) {
 	require.Contains(t, last.Body.String(), ">passed<")
 	require.NotEmpty(t, last.Header().Get(finalHeader))
 	require.Contains(t, get(site, "/jobs/j2/update").Body.String(), "it has forgotten the job")
-	require.Equal(t, http.StatusNotFound, get(site, "/jobs/j1?as=eva").Code, "it is not hers")
+	require.Equal(t, http.StatusNotFound, get(site, "/jobs/j1?as=eva").Code, "eva must not see the job of tom")
 }
 
 func TestAnOpenPageIsOnlyForThoseWhoMaySeeItsJob(t *testing.T) {

@@ -31,7 +31,7 @@ type Launcher string
 
 // Build compiles the launcher into a folder. It returns an error if this system cannot confine a program.
 func Build(ctx context.Context, folder string) (Launcher, error) {
-	if portable.On {
+	if portable.On { // a build without the features that need Linux
 		return "", fmt.Errorf("that %w", portable.NeedsLinux("it uses Landlock"))
 	}
 	path := filepath.Join(folder, "confine")
@@ -39,6 +39,7 @@ func Build(ctx context.Context, folder string) (Launcher, error) {
 		return "", err
 	}
 	build := gotool.Command(ctx, folder, "build", "-ldflags=-s", "-o", path, path+".go")
+	// Defaults("").Variable() clears GOFLAGS.
 	build.Env = append(build.Environ(), gotool.Defaults("").Variable(), "GOWORK=off")
 	if _, err := gotool.Output(build); err != nil {
 		return "", err

@@ -69,8 +69,8 @@ func (f *Firewall) emulateDumpable(c call) reply {
 		return proceed
 	}
 	isSet, value := uint32(c.args[0]) == syscall.PR_SET_DUMPABLE, c.args[1]
-	for p := range c.lineage() {
-		flag, ok := f.dumpable[p.birth]
+	for p := range c.lineage() { // the calling process, and then its ancestors
+		flag, ok := f.dumpable[p.birth] // A birth is the ID and the start time of a process.
 		switch {
 		case isSet && (value > 1 || len(f.dumpable) == maxOwn):
 			return proceed

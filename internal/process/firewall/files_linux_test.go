@@ -182,7 +182,7 @@ func runWatched(t *testing.T, command *exec.Cmd, monitor *writes.Monitor) (strin
 	}
 	var out strings.Builder
 	command.Stdout, command.Stderr = &out, &out
-	wall := Firewall{Outside: true}
+	wall := Firewall{Outside: true} // The command may reach any server.
 	wall.Watch(monitor)
 	require.NoError(t, wall.Start(command))
 	err := command.Wait()
@@ -243,10 +243,11 @@ func TestAHardLinkToAProtectedFileFailsWithEXDEV(t *testing.T) {
 	const link = "link,../shared/user/f,new"
 	out, record := runWriter(t, top, link)
 	require.Contains(t, out, syscall.EXDEV.Error())
+	// Declined is the protected file to which a hard link has failed.
 	require.Equal(t, writes.Record{Declined: top + "/shared/user/f"}, withoutInterrupts(record))
 
 	monitor := newMonitor(top)
-	monitor.Copyable = []string{top + "/shared/user"}
+	monitor.Copyable = []string{top + "/shared/user"} // a run can get a private copy of this folder
 	_, record = runWatched(t, newWriter(top, link), monitor)
 	require.Equal(t, top+"/shared/user/f", record.Refused, "the next run gets a copy, in which the link works")
 	require.NoFileExists(t, top+"/copy/new")

@@ -9,7 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// Firewall starts no command on this system.
+// Firewall starts no command on this system. On Linux, Outside lets the command reach real servers.
 type Firewall struct{ Outside bool }
 
 // Watch does nothing.

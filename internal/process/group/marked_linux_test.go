@@ -21,10 +21,10 @@ func TestKillMarkedKillsAProcessThatLeftItsGroup(t *testing.T) {
 	reader, writer, err := os.Pipe()
 	require.NoError(t, err)
 	defer reader.Close()
-	input, open, err := os.Pipe()
+	input, inputWriter, err := os.Pipe()
 	require.NoError(t, err)
 	defer input.Close()
-	defer open.Close()
+	defer inputWriter.Close()
 	mark := "TMPDIR=" + RunName()
 	command := exec.CommandContext(t.Context(), "sh", "-c", `(setsid sh -c 'echo; read -r a <&4' &) | read -r a`)
 	command.Env, command.ExtraFiles = append(os.Environ(), mark), []*os.File{writer, input}

@@ -55,6 +55,7 @@ func (t Test) Run(ctx context.Context) (_ Ended, err error) {
 	if t.Prepare != nil {
 		t.Prepare(command)
 	}
+	// Descendants that have left the process group are recognized by this variable in their environment.
 	defer KillMarked(command, "TMPDIR="+folder)
 	run := t.Sandbox
 	if run == nil {
@@ -62,6 +63,7 @@ func (t Test) Run(ctx context.Context) (_ Ended, err error) {
 	}
 	err = run(command, func() {
 		if t.Timeout > 0 {
+			// Limit calls stop when the process has used up its time.
 			go new(Meter).Limit(limited, command.Process.Pid, t.Timeout, stop)
 		}
 		if t.Started != nil {

@@ -91,7 +91,7 @@ func TestACommandRemovesItsOwnFoldersAndTheFoldersOfKilledCommands(t *testing.T)
 	require.Empty(t, start(t, folder, "plain").end(t))
 	require.ElementsMatch(t, append(ofLiving, killed.last), list(folder))
 	require.Empty(t, living.end(t))
-	require.Equal(t, []string{killed.last}, list(folder), "a KeptName stays")
+	require.Equal(t, []string{killed.last}, list(folder), "a folder named by KeptName is never removed")
 }
 
 // A guard is a helper process that removes the folders of a command as soon as the command dies.

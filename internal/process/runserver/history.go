@@ -102,7 +102,7 @@ func (p *Pool) Observe(test Test, results shm.Results, cpu time.Duration) {
 		return
 	}
 	start := results.Start
-	if results.Blocked > 0 {
+	if results.Blocked > 0 { // a system call was so slow that other goroutines ran meanwhile
 		start.Obstacle = cmp.Or(start.Obstacle, shm.ObstacleThread)
 	}
 	p.mu.Lock()
@@ -115,6 +115,7 @@ func (p *Pool) Observe(test Test, results shm.Results, cpu time.Duration) {
 	b.processes++
 	b.startCPU += time.Duration(start.CPU)
 	b.memory, b.usesClock = max(b.memory, start.Memory), b.usesClock || start.Clock != 0
+	// Own is an obstacle that the start itself has caused, so it applies to all tests of the binary.
 	b.obstacle = cmp.Or(b.obstacle, obstacleTexts[start.Own])
 }
 

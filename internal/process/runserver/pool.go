@@ -80,7 +80,9 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 	case err != nil && (!obstructed || !s.cleanUp()):
 		p.discard(ctx, s, r.Test, func(h *history) { h.obstacle = cmp.Or(h.obstacle, err.Error()) })
 	default:
-		if obstructed && !errors.Is(err, obstacleError(shm.ObstacleRank)) { // The server remains for the other tests.
+		// After ObstacleRank, only this run needs a new process: it gives a priority to a goroutine of the start. After
+		// any other obstacle, all runs of the test do. The server remains for the other tests.
+		if obstructed && !errors.Is(err, obstacleError(shm.ObstacleRank)) {
 			p.Exclude(r.Test, err.Error())
 		}
 		for _, evicted := range p.put(s, r.Test, err == nil) {

@@ -35,6 +35,7 @@ func TestServersRequestedInRotationDoNotEvictEachOther(t *testing.T) {
 	for i := range 2 * maxDemands {
 		require.False(t, ask(100+i))
 	}
+	// A demand records the latest requests for a start that have found no server.
 	require.LessOrEqual(t, len(p.demands), maxDemands)
 }
 
@@ -82,7 +83,7 @@ func TestManyTestsShareOneServerAndItsAudits(t *testing.T) {
 func TestOnlyAnUnshareableInitializationExcludesOtherTests(t *testing.T) {
 	var p Pool
 	a, b := Test{Pattern: "A"}, Test{Pattern: "B"}
-	require.False(t, p.history(b).servable(), "no start is known")
+	require.False(t, p.history(b).servable(), "no run has been observed yet")
 	p.Observe(a, shm.Results{Started: 1, Start: shm.Start{Obstacle: shm.ObstacleC}}, 0)
 	require.False(t, p.history(a).servable())
 	require.True(t, p.history(b).servable())

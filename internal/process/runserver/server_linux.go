@@ -58,6 +58,7 @@ func (s *server) start(ctx context.Context, r Request) (err error) {
 		return err
 	}
 	shared := s.memory.Value
+	// The start has no delays: none is given in a list (Given), and none is drawn from a seed.
 	shared.Given, shared.DelaySeed, shared.Server.Enabled = 0, 0, 1
 	copy(shared.Server.Marker[:], rand.Text())
 	s.wall.Watch(r.Writes)
@@ -66,7 +67,7 @@ func (s *server) start(ctx context.Context, r Request) (err error) {
 	}
 	s.printed, err = s.awaitMetered(ctx, r.Timeout)
 	s.clockShift, s.results, s.counts = r.ClockShift, shared.Results, *countsOf(shared)
-	s.covered = slices.Clone(shared.Covered[:r.Blocks])
+	s.covered = slices.Clone(shared.Covered[:r.Blocks]) // r.Blocks is the number of coverage blocks
 	return err
 }
 
@@ -138,6 +139,7 @@ func (s *server) awaitMetered(ctx context.Context, limit time.Duration) ([]byte,
 
 // run executes one run.
 func (s *server) run(ctx context.Context, r Request, limit time.Duration) (Response, error) {
+	// Start.Clock is not 0 if the code before the first test has used the wall clock.
 	if s.results.Start.Clock != 0 && r.ClockShift != s.clockShift {
 		return Response{}, errors.New("it reads the clock only in some runs")
 	}
@@ -170,8 +172,10 @@ func (s *server) usage(server int) group.Usage {
 
 // cleanUp removes what is left of a run that has hit an obstacle. It reports whether the server can make another run.
 func (s *server) cleanUp() (ok bool) {
-	// With ObstacleRank, the run ends before its test begins, and so leaves nothing behind.
+	// An obstacle is something that a run server cannot do. With ObstacleRank, the schedule gives a priority to a
+	// goroutine of the start. The run then ends before its test begins, and so leaves nothing behind.
 	if s.memory.Value.Start.Obstacle != shm.ObstacleRank {
+		// KillMarked kills the descendants that have left the process group, and finds them by this variable.
 		group.KillMarked(s.command, "TMPDIR="+s.folder)
 		s.wall.Disown(s.command.Process.Pid)
 	}

@@ -24,7 +24,7 @@ import (
 
 // Check returns why this system cannot run a command in a Sandbox without Outside, or nil if it can.
 func Check() error {
-	if portable.On {
+	if portable.On { // this build uses the portable search
 		return nil
 	}
 	return firewall.Check()

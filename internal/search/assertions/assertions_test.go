@@ -29,9 +29,10 @@ func TestReportsOfAntithesisAreRead(t *testing.T) {
 			Kind: sometimes, Name: "c", Held: true, File: "/a.go", Line: 7,
 		},
 		report("Always", "declared by the instrumentor", `"hit":false,"condition":false`): nil,
-		report("Always", withoutCgo, `"hit":true,"condition":false`):                      nil,
-		`{"antithesis_sdk":{"sdk_version":"0.9.0"}}`:                                      nil,
-		`{"antithesis_assert":`: nil,
+		// withoutCgo is an assertion of the SDK itself, which is ignored.
+		report("Always", withoutCgo, `"hit":true,"condition":false`): nil,
+		`{"antithesis_sdk":{"sdk_version":"0.9.0"}}`:                 nil,
+		`{"antithesis_assert":`:                                      nil,
 	} {
 		got, ok := parseAntithesis([]byte(line))
 		require.Equal(t, want != nil, ok, line)
@@ -85,7 +86,7 @@ func f() {
 	tally.Add(OfRun(run, true))
 	tally.Add(OfRun(run, false))
 	tally.Add([]overlay.Assertion{{Kind: always, Name: "x", File: "b.go"}, {Kind: always, Name: "x", Held: true}})
-	demanded, others := Split(tally.Counts(declared))
+	demanded, others := Split(tally.Counts(declared)) // demanded: the assertions that must hold in some run
 	require.Equal(t, []Count{{Kind: always, Name: "x", File: "b.go", Ran: true, Held: 1, Failed: 1}}, demanded)
 	require.Equal(t, []Count{
 		{Kind: "cluster.Eventually", Name: "it recovers", File: "a.go", Line: 8},

@@ -40,7 +40,7 @@ func (b *Binaries) Open(binary string) (*Log, error) {
 		if err == nil {
 			l.files = append(l.files, &reportFile{File: file, library: library})
 		}
-		if err == nil && !portable.On {
+		if err == nil && !portable.On { // A portable build cannot reach a removed file through /proc.
 			err = os.Remove(file.Name())
 		}
 		if err != nil {

@@ -22,7 +22,7 @@ type Count struct {
 	// Failed is the number of runs that the assertion has failed. A run counts under its first failure only.
 	Failed int `json:"failed,omitempty"`
 
-	undecided string // see Undecided
+	undecided string // the name of a check, if this Count counts the runs in which that check had no verdict
 }
 
 // Demanded reports whether the assertion must hold in some run.

@@ -10,7 +10,8 @@ import (
 // coverage state with this prefix, and the records of searches store that name. decodeName decodes it in both.
 const undecidedPrefix = "undecided: "
 
-// CountUndecided returns the count of one run in which a check had no verdict.
+// CountUndecided returns the count of one run in which a check had no verdict. It is stored as a "Reachable" assertion
+// that has held in one run.
 func CountUndecided(check string) Count {
 	return Count{Kind: reachable, Name: undecidedPrefix + check, Ran: true, Held: 1, undecided: check}
 }

@@ -60,19 +60,19 @@ func (m *module) addToGOFLAGS(flag string) {
 	*flags = string(gotool.Defaults(*flags).Plus(flag))
 }
 
-// build returns what the binary prints, and whether it was linked. It calls before, unless it is nil, after the key is
-// computed and before the binary is linked.
-func (m *module) build(before func()) (printed string, isLinked bool) {
+// build returns what the binary prints, and whether it was linked. It calls beforeLink, unless it is nil, after the key
+// is computed and before the binary is linked.
+func (m *module) build(beforeLink func()) (printed string, isLinked bool) {
 	ctx, binary := m.t.Context(), filepath.Join(m.t.TempDir(), "m.test.exe")
 	batch := Restore(ctx, m.cache, m.recipe, Target{m.folder, "m", binary})
 	require.NoError(m.t, batch.Build(binary, func() error {
 		isLinked = true
-		if before != nil {
-			before()
+		if beforeLink != nil {
+			beforeLink()
 		}
 		return m.recipe.Overlay.Build(ctx, m.folder, ".", binary, m.recipe.Flags...)
 	}))
-	batch.Keep(ctx)
+	batch.Keep(ctx) // stores the new binary in the cache
 	out, err := exec.CommandContext(ctx, binary).CombinedOutput()
 	require.NoError(m.t, err, "%s", out)
 	return string(out), isLinked
@@ -218,7 +218,7 @@ func TestOnlyAnIntactBinaryWithItsKeyIsRestored(t *testing.T) {
 	require.NoError(t, store(entry, key, built))
 	require.False(t, restore(entry, digest("other"), restored))
 	require.True(t, restore(entry, key, restored))
-	require.True(t, restore(entry, key, restored), "over an earlier build")
+	require.True(t, restore(entry, key, restored), "restore overwrites an existing binary")
 
 	files, err := filepath.Glob(filepath.Join(entry, "*"))
 	require.NoError(t, err)

@@ -40,9 +40,10 @@ func TestFilesAreWholeWhereverACommandIsKilled(t *testing.T) {
 	writeAll(t, folder, "old")
 	command := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	command.Env = append(os.Environ(), interruptedFolder+"="+folder)
+	// States runs the command, and returns a copy of folder for each state through which the folder has passed.
 	states, err := interrupt.States(command, folder, t.TempDir())
 	require.NoError(t, err)
-	require.Greater(t, len(states), 4, "two drafts, and two files")
+	require.Greater(t, len(states), 4, "each of the two files is written under a temporary name, then renamed")
 	versions := []string{"old", "new"}
 	for i, state := range states {
 		text, err := os.ReadFile(filepath.Join(state, "results.txt"))

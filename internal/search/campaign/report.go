@@ -64,6 +64,7 @@ func (f Failure) Case(scenario string) findings.Case {
 	if f.Known {
 		age = "known"
 	}
+	// Story is the failure's report as text. Annotated says that its GitHub annotation was already written.
 	c := findings.Case{
 		Class: class, Name: name, Verdict: findings.Failed, Kind: f.Cause.Key, Message: f.Cause.Message, Text: f.Story,
 		Title: name, Note: fmt.Sprintf("%s, %d runs", age, f.Times), Cause: f.Cause, Annotated: f.Annotated,

@@ -82,7 +82,7 @@ func (s Scenario) failures() int {
 	if s.Diverged != nil {
 		failures++
 	}
-	if len(s.Unknown) > 0 {
+	if len(s.Unknown) > 0 { // checks that could not decide
 		failures++
 	}
 	return failures

@@ -16,6 +16,8 @@ const maxGaps = 5
 func Summary(out io.Writer, r Result) {
 	var states, reached, kinds, effective int
 	var gaps []string
+	// Demands lists the coverage states (Sometimes) and the kinds of faults that a scenario must reach. Never returns
+	// the states that no run has reached, and Idle the faults that never took effect.
 	for _, s := range r.Scenarios {
 		states += len(s.Demands.Sometimes)
 		reached += len(s.Demands.Sometimes) - len(s.Demands.Never(s.Report))
@@ -47,7 +49,7 @@ func conclude(out io.Writer, r Result) {
 	}
 	failed(out, r)
 	fmt.Fprintln(out, totals(r))
-	if !r.Failed() && a.Objection(false) != "" {
+	if !r.Failed() && a.Objection(false) != "" { // An objection says why a search without failures is no pass.
 		fmt.Fprintln(out, a.Conclusion(false))
 	}
 }

@@ -14,6 +14,7 @@ import (
 // Table prints the coverage of each scenario, the rare branches, a table with a line per scenario, missing coverage,
 // the highest value of each watermark (a measured quantity, such as a queue's length), each failure and the totals.
 func Table(out io.Writer, r Result) {
+	// A scenario's Demands list what its runs must reach, taken together.
 	var demands []explore.Demands
 	for _, s := range r.Scenarios {
 		demands = append(demands, s.Demands)
@@ -72,6 +73,7 @@ var columns = []string{
 
 func row(s Scenario) []string {
 	injected, effective := s.faults()
+	// Sometimes has the coverage states that some run must reach, and Never returns the states that none has reached.
 	named := len(s.Demands.Sometimes)
 	return []string{
 		s.Scenario, fmt.Sprint(s.Runs), fmt.Sprintf("%.1f", s.Virtual.Minutes()),

@@ -64,6 +64,7 @@ func TestEachFaultShowsItsChangesIn80Columns(t *testing.T) {
 		_, err = s.reintroduce(f, m, files{folder: t.TempDir()})
 		require.NoError(t, err)
 		require.Contains(t, out.String(), "\n   + ", f.Name)
+		// An analogue is a mutant that only imitates the effect of the original bug.
 		require.Equal(t, f.Analogue, strings.Contains(out.String(), "analogue"), f.Name)
 		for line := range strings.SplitSeq(out.String(), "\n") {
 			require.LessOrEqual(t, utf8.RuneCountInString(line), columns, line)
@@ -109,6 +110,7 @@ func TestStepsWithTheWrongResultFail(t *testing.T) {
 	ctx, folder := t.Context(), t.TempDir()
 	s := show{Clone: clone, screen: &Screen{Out: io.Discard}, scratch: folder}
 	out := files{folder, filepath.Join(folder, "failure.json"), filepath.Join(folder, "failure.html")}
+	// A player is a binary that runs the demo's simulations.
 	players, err := s.buildShared(ctx, Faults(), folder)
 	require.NoError(t, err)
 	fault := Faults()[7]

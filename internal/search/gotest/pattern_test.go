@@ -24,7 +24,7 @@ func TestPatternsSelectTestsAsGoTestDoes(t *testing.T) {
 
 func TestWholeTestsAreSkipped(t *testing.T) {
 	require.True(t, Skips("A|B/x", "TestA"))
-	require.False(t, Skips("A|B/x", "TestB"), "only its subtest x is")
+	require.False(t, Skips("A|B/x", "TestB"), "only the subtest x of TestB is skipped")
 	require.False(t, Skips("", "TestA"))
 }
 

@@ -14,7 +14,7 @@ func TestAllPackagesOfAWorkspace(t *testing.T) {
 	require.Equal(t, []string{"./b/...", "example.com/x"}, InWorkspace("/w/tools", workspace, all))
 	require.Equal(t, all, InWorkspace("/w/a", workspace, all))
 	require.Equal(t, all, InWorkspace("/w/a/sub", workspace, all))
-	require.Equal(t, all, InWorkspace("/w", append(workspace, "/w"), all), "a module with others below it")
-	require.Equal(t, all, InWorkspace("/elsewhere", workspace, all), "the go command says what is wrong")
-	require.Nil(t, InWorkspace("/w", workspace, nil), "the package of the folder")
+	require.Equal(t, all, InWorkspace("/w", append(workspace, "/w"), all), "the folder is a module itself")
+	require.Equal(t, all, InWorkspace("/elsewhere", workspace, all), "no module is below the folder")
+	require.Nil(t, InWorkspace("/w", workspace, nil), "no patterns are added")
 }

@@ -12,6 +12,7 @@ import (
 // A bubble is the isolated set of goroutines, with a fake clock, that testing/synctest creates.
 func TestBubblesAndParallelSubtestsPassUnderAnyDelays(t *testing.T) {
 	run := buildPrograms(t)
+	// One in 4 points has a delay, and one in 8 goroutines has a scheduling priority (a rank).
 	run.Test, run.Strategy = "^Test(Bubble|ParallelBubbles|ParallelSubtests)$", overlay.Strategy{Every: 4, Ranked: 8}
 	for seed := range uint64(100) {
 		run.DelaySeed = seed
@@ -65,7 +66,7 @@ func TestBubblesHaveTheRulesOfPlainGo(t *testing.T) {
 		t.Run(test, func(t *testing.T) {
 			run.Test = "^" + test + "$"
 			plain, failure := exec.CommandContext(t.Context(), run.Binary, "-test.run", run.Test).CombinedOutput()
-			require.Contains(t, string(plain), want, "without a schedule")
+			require.Contains(t, string(plain), want, "as ordinary Go, without the seeded scheduler")
 			for seed := range uint64(10) {
 				run.DelaySeed = seed
 				result, err := run.Start(t.Context())

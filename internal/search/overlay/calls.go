@@ -34,7 +34,7 @@ func withPoints(text []byte) []byte {
 	positions := token.NewFileSet()
 	file, err := gotool.ParseFile(positions, "", text, 0)
 	if err != nil {
-		return gotool.Unbuildable(text, err)
+		return gotool.Unbuildable(text, err) // a text that is sure to fail the build
 	}
 	imported := map[string]bool{}
 	for _, spec := range file.Imports {

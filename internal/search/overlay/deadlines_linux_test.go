@@ -15,7 +15,7 @@ import (
 // end of the name of a test in testdata/programs/deadlines_test.go.
 func TestDelayLastsUntilATimerOfItsGoroutine(t *testing.T) {
 	run := buildPrograms(t)
-	run.Describe = true
+	run.Describe = true // fills in Result.Events
 	for test, want := range map[string]struct {
 		takes  string        // how long the test's function timedStep takes with the delay
 		length time.Duration // the length that the run reports for the delay; 0: the delay does not take place
@@ -25,21 +25,21 @@ func TestDelayLastsUntilATimerOfItsGoroutine(t *testing.T) {
 		"ThatIsStopped": {"1s", time.Minute}, "AfterTheTest": {"1s", time.Minute},
 	} {
 		run.Test, run.Delays = "^TestDeadline"+test+"$", nil
-		quiet, err := run.Start(t.Context())
+		undelayed, err := run.Start(t.Context())
 		require.NoError(t, err)
-		at := slices.IndexFunc(quiet.Events, func(e overlay.Taken) bool {
+		at := slices.IndexFunc(undelayed.Events, func(e overlay.Taken) bool {
 			return len(e.Stack) > 1 && strings.HasSuffix(e.Stack[1].Function, ".timedStep")
 		})
 		require.GreaterOrEqual(t, at, 0, test)
-		run.Delays = []overlay.Delay{quiet.Events[at].Delay}
+		run.Delays = []overlay.Delay{undelayed.Events[at].Delay}
 		run.Delays[0].Kind = overlay.Deadline
-		held, err := run.Start(t.Context())
+		delayed, err := run.Start(t.Context())
 		require.NoError(t, err)
-		require.True(t, held.Passed, "%s", held.Output)
-		require.Contains(t, string(held.Output), "the step takes "+want.takes, test)
-		require.Zero(t, held.Left, test)
+		require.True(t, delayed.Passed, "%s", delayed.Output)
+		require.Contains(t, string(delayed.Output), "the step takes "+want.takes, test)
+		require.Zero(t, delayed.Left, test) // no goroutine has leaked
 		var length time.Duration
-		for _, taken := range held.Delays {
+		for _, taken := range delayed.Delays {
 			length += taken.Length
 		}
 		require.Equal(t, want.length, length.Round(10*time.Millisecond), test)

@@ -25,7 +25,7 @@ func pass(t *testing.T, run overlay.Run, test string) overlay.Result {
 // sizes of the reads.
 func TestLongTCPWritesAreSplitBetweenSegments(t *testing.T) {
 	run := buildPackage(t, "./machine")
-	run.Describe = true
+	run.Describe = true // record details for a report, such as stacks
 	for want, splits := range map[string][8]uint8{
 		"[5 1448 1449 10000]": {},
 		"[5 1448 1448 10000]": {3},
@@ -81,7 +81,7 @@ func TestTimeHasAMonotonicReading(t *testing.T) {
 
 func TestOverdueTimersFire(t *testing.T) {
 	run := buildPackage(t, "./machine")
-	run.Strategy = overlay.Strategy{Every: 3}
+	run.Strategy = overlay.Strategy{Every: 3} // delay one in three scheduling points
 	for run.DelaySeed = 1; run.DelaySeed <= 40; run.DelaySeed++ {
 		pass(t, run, "TestResetsTimerToNow")
 	}

@@ -65,6 +65,7 @@ func readOperations(memory *os.File, result *Result) error {
 	}
 	for i, d := range result.Delays {
 		if stack := stackOf[Delay{Goroutine: d.Goroutine, Point: d.Point}]; stack != 0 {
+			// Taken is a delay with its stack, and Cut says that outer frames are missing from that stack.
 			result.Delays[i].Stack, result.Delays[i].Cut = slices.Clone(result.Stacks[stack].Stack), false
 			result.Delays[i].File = result.Stacks[stack].File
 		}

@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// decodePoints converts the delays that a run has recorded in shared memory. The text of each record has the function
-// of the point on its first line, and then the stack.
+// decodePoints converts the delays that a run has recorded in shared memory; a Taken is a delay that took place. The
+// text of each record has the function of the point on its first line, and then the stack.
 func decodePoints(points []shm.Point) []Taken {
 	taken := make([]Taken, len(points))
 	for i := range points {
@@ -21,7 +21,7 @@ func decodePoints(points []shm.Point) []Taken {
 		taken[i] = Taken{
 			Delay: Delay{uint32(p.Goroutine), uint32(p.Point), Kind(p.Kind)}, At: time.Duration(p.At),
 			Length: time.Duration(p.Length), Function: lines[0], Stack: parseStack(lines[1:]), Cut: cut,
-			Holds: p.Holds != 0,
+			Holds: p.Holds != 0, // The delay is in Unlock, and has made a TryLock fail.
 		}
 	}
 	return taken

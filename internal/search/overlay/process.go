@@ -39,7 +39,8 @@ func passMemory(command *exec.Cmd, memory *os.File) string {
 	return strconv.Itoa(sharedRunFile)
 }
 
-// checkSockets returns an error if the run's real sockets cannot be kept from real servers.
+// checkSockets returns an error if the run's real sockets cannot be kept from real servers. r.Outside allows the run to
+// reach them, and portable.On means that this is the search for macOS and Windows.
 func (r Run) checkSockets() error {
 	switch {
 	case !r.RealSockets || r.Outside:
@@ -77,7 +78,7 @@ func hasFirewall() bool { return !portable.On && firewall.Check() == nil }
 // code and system calls. The portable overlay refuses these itself. On a Linux without the firewall, nothing does.
 func (r Run) execute(command *exec.Cmd) (refused []string, err error) {
 	wall := firewall.Firewall{Outside: r.Outside}
-	wall.Watch(r.Writes)
+	wall.Watch(r.Writes) // r.Writes monitors the changes of files
 	start := wall.Start
 	if !hasFirewall() {
 		start = (*exec.Cmd).Start

@@ -22,6 +22,8 @@ import (
 // runs is how often one seed is repeated.
 const runs = 20
 
+// delays delays one in 100 scheduling points, and a goroutine's n-th point with probability 1/(10n). One in 16
+// goroutines gets a scheduling priority.
 var delays = overlay.Strategy{Every: 100, Early: 10, Ranked: 16}
 
 // buildPrograms returns a run of a test in testdata/programs. tags selects files.
@@ -55,7 +57,7 @@ func TestOneSeedGivesOneRun(t *testing.T) {
 	first, err := run.Start(t.Context())
 	require.NoError(t, err)
 	require.True(t, first.Passed, "%s", first.Output)
-	for i := range need.AtFull(runs, 1000) {
+	for i := range need.AtFull(runs, 1000) { // 1000 in the full test suite
 		again, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.Equal(t, first.Hash, again.Hash, "run %d", i)
@@ -97,7 +99,7 @@ func TestDelaysApplyAfterOtherInitialisation(t *testing.T) {
 		}
 		failed++
 		changed.Delays = nil
-		for _, taken := range found.Delays {
+		for _, taken := range found.Delays { // the delays that have taken place
 			changed.Delays = append(changed.Delays, taken.Delay)
 		}
 		replayed, err := changed.Start(t.Context())
@@ -263,6 +265,7 @@ func TestOtherGoroutinesRunOnlyDuringSystemCallsThatWait(t *testing.T) {
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.True(t, result.Ran && result.Passed, "%s", result.Output)
+		// Blocked counts the system calls during which other goroutines have run.
 		require.Equal(t, waits, result.Blocked > 0, test)
 	}
 }
@@ -280,7 +283,7 @@ func TestPollingDoesNotStarveADelayedGoroutine(t *testing.T) {
 	}
 }
 
-// The emulator is not needed to build for the other architecture.
+// The programs are always built for arm64, but they are run only if the emulator is installed.
 func TestProgramsForArm64(t *testing.T) {
 	need.Full(t)
 	t.Setenv("GOARCH", "arm64")

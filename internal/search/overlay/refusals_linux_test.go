@@ -50,7 +50,7 @@ func TestARefusedFileWriteRecordsTheStackOfTheTest(t *testing.T) {
 func TestTheCurrentUserHasThePrivateHome(t *testing.T) {
 	run, home := buildPrograms(t), t.TempDir()
 	run.Test, run.View.Zones = "^TestReadsBelowHome$", zoneOf(shm.ZoneHome, home)
-	run.FilePoints, run.Operations = true, true
+	run.FilePoints, run.Operations = true, true // Record each operation on a file, with its stack.
 	result, err := run.Start(t.Context())
 	require.NoError(t, err)
 	if result.Records.Has(records.Skipped) {

@@ -292,7 +292,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 		return Result{}, err
 	}
 	defer release()
-	if err := r.share(memory); err != nil {
+	if err := r.share(memory); err != nil { // writes the schedule to the shared memory
 		return Result{}, err
 	}
 	folder := cmp.Or(r.View.Temporary, group.RunName())

@@ -14,6 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
+// A Strategy delays one in Every points, and gives a scheduling priority (a rank) to one in Ranked goroutines. If Early
+// is set, it prefers the first points of each goroutine.
 func TestStrategiesFitTheLengthOfATest(t *testing.T) {
 	for points, want := range map[uint64]uint64{0: 8, 50: 8, 299: 8, 300: 30, 3500: 300, 1 << 40: 1000} {
 		var uniform, early, ranked int
@@ -49,6 +51,7 @@ func TestRedrawingReplacesOnlyTheDelaysOfASchedule(t *testing.T) {
 	memory, err := os.Create(filepath.Join(t.TempDir(), "memory"))
 	require.NoError(t, err)
 	defer memory.Close()
+	// Given is the number of delays that the schedule lists explicitly.
 	schedule := shm.Schedule{Magic: 1, Seed: 2, DelaySeed: 3, Every: 4, Ranked: 5, MaxSteps: 6, Given: 7}
 	require.NoError(t, binary.Write(memory, binary.NativeEndian, schedule))
 

@@ -30,12 +30,12 @@ func (r Run) reportGuarded(log records.Log) {
 		}
 	}
 	if log.Uses.Has(shm.UsesUnlistedFiles) {
-		r.Writes.LoseTrack()
+		r.Writes.LoseTrack() // any file may have changed
 	}
 }
 
 // EndsAtRefusal reports whether a write to a file was refused in the run, and the result must therefore leave out all
-// that has happened since.
+// that has happened since. Setting r.OutlastsRefusal keeps the whole result.
 func (r Run) EndsAtRefusal() bool { return !r.OutlastsRefusal && r.Writes.IsRefused() }
 
 // watchRefusal returns a function that cuts a result off at the run's first refused write, if there was one. Anything
@@ -46,7 +46,7 @@ func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
 		before, _ = readRecords(memory) // If the records cannot be read, assume no earlier failure.
 		// Ask the process to record the stacks of its next system calls, to find the write. An error loses only these
 		// stacks.
-		returns := binary.NativeEndian.AppendUint64(nil, shm.RefusedReturns)
+		returns := binary.NativeEndian.AppendUint64(nil, shm.RefusedReturns) // the number of stacks to record
 		_, _ = memory.WriteAt(returns, int64(unsafe.Offsetof(shm.Schedule{}.Refused)))
 	})
 	return func(result *Result) {
@@ -54,6 +54,7 @@ func (r Run) watchRefusal(memory *os.File) (endAtRefusal func(*Result)) {
 			// Keep the records of refusals, so that the report can name the line of the refused write.
 			before.Entries = append(before.Entries, result.Records.All(records.Refused)...)
 			result.Records, result.Left = before, 0
+			// Left is the number of goroutines that the test has left behind.
 			result.Passed, result.TimedOut, result.Exhausted, result.Spinning = false, false, false, false
 		}
 	}

@@ -36,7 +36,7 @@ func (c runCounter) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 	default:
 	}
 	return c.Tap.Serve(clock, r, func(reply control.Reply) {
-		if r.Action == control.BeginOrder && !reply.Absent {
+		if r.Action == control.BeginOrder && !reply.Absent { // Absent: the group gets no further order
 			g.runs.abandon(account.NoResult)
 			g.runs.running = true
 		}
@@ -59,7 +59,7 @@ func (r *groupRuns) add(j control.Judgement) {
 		r.failing = append(r.failing, j.Key)
 	case j.Throttled():
 		r.account.SetAside(account.Throttled, 1)
-	case j.Unchecked, j.Unjudged != "":
+	case j.Unchecked, j.Unjudged != "": // the run has neither passed nor failed
 		r.account.SetAside(account.Inconclusive, 1)
 	default:
 		r.account.Passed++
@@ -131,6 +131,7 @@ func (s *suite) accounts(tests []search.Searchable) []account.Account {
 		}
 	}
 	all[0] = all[0].Plus(s.probes)
+	// s.underived has a gap for each group that could not be derived from the journey.
 	for _, gap := range slices.Concat(s.underived, s.comparisonGaps()) {
 		all[indexes[gap.Group]].AddGap(gap.What, gap.Remedy)
 	}

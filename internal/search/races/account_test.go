@@ -96,7 +96,7 @@ func TestTheAccountCountsEachWayARunCanEnd(t *testing.T) {
 // the group then starts again with more isolation, which discards its passes. decided is the verdict of the control
 // runs on its failures.
 func accountsOfRuns(ends []runEnd, isolated bool, decided account.Reason) (want, got account.Account) {
-	g := searchOf("a,a")
+	g := searchOf("a,a") // a group that sends the step "a" twice
 	expect := func(end account.Reason) {
 		want.Started++
 		switch end {
@@ -124,6 +124,7 @@ func accountsOfRuns(ends []runEnd, isolated bool, decided account.Reason) (want,
 	if isolated {
 		g.isolate(0)
 	}
+	// The callback is the control run. It returns the confirmed failure, or whether the run has passed.
 	g.confirm(func(explore.Choices) (*explore.Found, bool) {
 		switch decided {
 		case fails:
@@ -149,6 +150,8 @@ func TestAnUnrepeatableRandomFailureIsReportedAsInconclusive(t *testing.T) {
 	}
 	c.ask(control.BeginOrder, control.Judgement{}) // The tap refuses this request.
 	c.finish(run.Result{}, nil, false)
+	// final returns the group's account; its argument says whether the group has a finding. Doubts describes the runs
+	// that may have been failures.
 	require.Equal(t, "1 run failed and could not be repeated", g.runs.final(false).Doubts())
 	require.Equal(t, account.Account{Started: 1, Failed: 1}, g.runs.final(true))
 }

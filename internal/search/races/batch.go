@@ -51,9 +51,9 @@ func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *gro
 	return s
 }
 
-// isTrusted reports whether the results so far are valid. A counter in the service's memory looks random within a
-// reused cluster, so each column that has looked random must be in random, the columns that new clusters have confirmed
-// as random.
+// isTrusted reports whether the results so far are valid. They are not if the search is Tainted: it has seen something
+// that may come from the reuse of its cluster. A counter in the service's memory looks random within a reused cluster,
+// so each column that has looked random must be in random, the columns that new clusters have confirmed as random.
 func (g *groupSearch) isTrusted(random []string) bool {
 	return g.isolation == alone || !g.Tainted && isSubset(g.Random, random)
 }
@@ -73,6 +73,7 @@ func (g *groupSearch) isolate(position int) {
 // claim returns why the report must not say that all orders of the group were run. It is empty only if no order is
 // left, and every run has a known outcome. A failing random run is reported separately, as search.Orders.Suspected.
 func (g *groupSearch) claim() orders.Bound {
+	// Doubts describes the runs that may be failures. Bound says why some orders may not have been run.
 	if a := g.runs.final(g.suspected || len(g.confirmed) > 0); a.Doubts() != "" {
 		return cmp.Or(g.Bound(), orders.Irregular)
 	}
@@ -90,6 +91,7 @@ type batch []*groupSearch
 // a race come first.
 func batches(searches []*groupSearch, isWanted func(*groupSearch) bool) (all []batch) {
 	for _, g := range searches {
+		// Omits has the stretches of the journey that are not sent before a group.
 		at := slices.IndexFunc(all, func(b batch) bool {
 			first := b[0].group
 			return len(b) < maxBatch && first.Steps[0] == g.group.Steps[0] &&

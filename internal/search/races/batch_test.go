@@ -35,7 +35,7 @@ func TestAGroupAffectedByClusterReuseGetsMoreIsolationEachTime(t *testing.T) {
 // random too.
 func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
 	e, first, second := &enumerator{suite: &suite{}}, searchOf("a,a"), searchOf("a,b")
-	second.Random = []string{"visits.port"}
+	second.Random = []string{"visits.port"} // the columns that have seemed random
 	require.False(t, e.trusts(second))
 	first.isolation, first.Random = alone, second.Random
 	require.True(t, e.trusts(first))
@@ -54,6 +54,7 @@ func TestANewFindingInASharedClusterTriggersAllRandomRuns(t *testing.T) {
 	require.Equal(t, 3, g.runsLeft(50), "a run that has checked nothing does not count")
 	g.noteScreened(control.Judgement{Key: "new"})
 	require.Equal(t, 50, g.runsLeft(50))
+	// Suspected says that a random run has not passed.
 	require.True(t, (&enumerator{}).ordersOf(g).Suspected)
 }
 

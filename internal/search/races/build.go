@@ -66,6 +66,8 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 		if err := s.whyUnusable(j, err); err != nil {
 			return err
 		}
+		// s.unjudged has the problems that the driver has reported. Under the ID of a journey's first step, it has a
+		// pattern of --ignore that matches nothing.
 		if pattern := s.unjudged[j.Steps[0].ID]; pattern != "" {
 			return fmt.Errorf("--ignore %s %w; keys of Redis begin with %q, and steps with %q", pattern, ErrNoSuchData,
 				journey.RedisPrefix, journey.StepPrefix)
@@ -307,6 +309,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 		marks, s.unseen = append(marks, mark), s.unseen || mark.Unseen
 	}
 	statements, until := serviceStatements(r.Guests)
+	// again has the number of reads of each step that the driver has repeated.
 	marks, statements, again := journey.CutRepetitions(marks, statements)
 	switch {
 	case err != nil:
@@ -324,6 +327,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}
 	s.noteOverlap(r)
+	// late has the statements that write only ignored tables after the responses. They count as background work.
 	late := j.IgnoredWork(marks, statements, s.spec.Settings.Ignore)
 	s.idle = slices.Concat(s.idle, journey.Idle(marks, statements), late)
 	s.skipsLocked = s.skipsLocked || slices.ContainsFunc(statements, skipsLocked)

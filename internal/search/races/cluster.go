@@ -92,6 +92,7 @@ func (c *reusedCluster) sequence() (groups []sequencer.Group) {
 			if runs == 0 {
 				began = time.Now()
 			}
+			// A member gets at least shortRound runs, even if they take longer than its time in this round.
 			hasTime := time.Now().Before(c.until) && (runs < shortRound || time.Since(began) < c.share)
 			return c.trusts(g) && (runs == 0 || runs < c.most && hasTime)
 		}

@@ -64,7 +64,7 @@ func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, ef
 	}
 	// The service may serialize the requests of one session. If it does, the twins come first.
 	all.add(j, plan, selected, works, s.oneAtATime != "")
-	s.incidental = append(s.incidental, plan.Incidental...)
+	s.incidental = append(s.incidental, plan.Incidental...) // tables that look like sessions or logs
 	return plan.Writers
 }
 
@@ -95,7 +95,7 @@ func (s *suite) probe(ctx context.Context, b *search.Build, candidates []journey
 
 // accountOfProbe returns the account of a run that has probed the variants of a step. A run that has passed is not
 // counted. A probe sends made-up requests one at a time, so its failure is no race, but it may still be a bug of the
-// service.
+// service. r.Replaced counts the other executions of the run, which have failed and were set aside.
 func accountOfProbe(step string, r run.Result, err error) account.Account {
 	var cause string
 	switch {

@@ -18,7 +18,8 @@ import (
 // orders even if its share of the time is used up.
 const firstRound, laterRounds, shortRound = 24, 150, 6
 
-// hasOrders reports whether the orders of a group are enumerated. Otherwise the group has only random runs.
+// hasOrders reports whether the orders of a group are enumerated. Otherwise the group has only random runs. Retries
+// reports a group that repeats one step under faults.
 func (s *suite) hasOrders(g journey.Group) bool {
 	return s.spec.Settings.Orders > 0 && !s.unseen && !g.Retries()
 }
@@ -54,7 +55,8 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 		e.most = laterRounds
 	}
 	e.noteSessionLocks()
-	e.runBatches(ctx, e.needsScreening, e.screen) // Groups whose orders have all run now get their random runs.
+	// Screening gives the groups whose orders have all run their random runs.
+	e.runBatches(ctx, e.needsScreening, e.screen)
 }
 
 // noteSessionLocks finds the groups whose requests overlap only if they come from two browsers, as they do in the
@@ -63,6 +65,7 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 func (e *enumerator) noteSessionLocks() {
 	for _, g := range e.searches {
 		hasMet := func(twin *groupSearch) bool { return twin.group.IsTwinOf(g.group) && twin.Distinct() > 0 }
+		// Bound is what limits the enumeration. Sequential says that only one request at a time reaches the databases.
 		g.locksSession = g.Bound() == orders.Sequential && slices.ContainsFunc(e.searches, hasMet)
 		if g.locksSession {
 			e.Report(search.Enumerated{Test: g.test, Orders: e.ordersOf(g)})
@@ -90,7 +93,7 @@ func (e *enumerator) runBatches(
 // still need a cluster.
 func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 	c := e.newCluster(b, journey.ManyGroups)
-	if b[0].isolation == alone {
+	if b[0].isolation == alone { // the group has a cluster of its own
 		c.how = journey.ManyOrders
 	}
 	c.tap = e.newSequencer(c.begins, c.sequence()...)
@@ -110,7 +113,7 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 		if !e.trusts(g) {
 			g.isolate(i)
 			rest = append(rest, g)
-		} else if g.Bound() != orders.Memory {
+		} else if g.Bound() != orders.Memory { // Memory: the service keeps state outside its databases
 			part.Seen = run.Baseline{
 				Took: e.observed[g.group.Steps[0]].baseline.Took, Assertions: r.Assertions, Notes: r.Notes,
 				Warnings: gotest.WarningsOf(r.Guests), Remedy: g.test.Remedy(r),
@@ -165,7 +168,7 @@ func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) 
 			case found != nil: // The search counts this control run itself.
 				all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
 				g.runs.account.Failed += g.runs.take(key)
-				return account.Stands
+				return account.Stands // the control run has the failure, too
 			case passed:
 				g.runs.account = g.runs.account.Plus(account.Account{Started: 1, Passed: 1})
 				return account.Gone
@@ -177,7 +180,7 @@ func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) 
 			g.runs.account.SetAside(reason, g.runs.take(key))
 		}
 		if 0 <= at && at < len(g.Suspects) && (found == nil || found.Outcome.Failure.Key != key) {
-			g.Stop(orders.Irregular)
+			g.Stop(orders.Irregular) // the same order has given other statements or results
 		}
 	}
 	return all

@@ -32,7 +32,7 @@ func (s *suite) Describe(f *explain.Finding) error {
 	what := f.Kind.String()
 	v := withoutSecrets(s.verdictOf(f.Key), f.Secrets)
 	if !s.showsBodies {
-		f.Posted = v.WithoutBodies
+		f.Posted = v.WithoutBodies // the message in the reports that CI publishes
 	}
 	f.Variables = append(f.Variables, s.with.SecretNames(s.spec.Settings.Args)...)
 	f.Rank = s.priorityOf(v)
@@ -68,7 +68,7 @@ func (s *suite) Describe(f *explain.Finding) error {
 // server errors.
 func (s *suite) priorityOf(v journey.Verdict) int {
 	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidental) {
-		return 2*int(journey.NoRecovery) + 1
+		return 2*int(journey.NoRecovery) + 1 // after NoRecovery, the next rank after ServerError
 	}
 	if v.Rank == journey.Disclosure || v.Rank == journey.DoubleGrant || v.Rank == journey.ExtraSuccess {
 		return 2*int(journey.WrongData) + 1
@@ -184,6 +184,7 @@ func mergeCauses(all []explain.Finding, sign func(explain.Finding) signature) (k
 	for _, f := range all {
 		at := slices.IndexFunc(kept, func(other explain.Finding) bool {
 			if other.Accepted != "" {
+				// A twin is a group with the same requests, sent from two browsers.
 				return f.Test != other.Test && (strings.Replace(f.Key, f.Test, sign(f).group, 1) == other.Key ||
 					journey.AreTwinKeys(f.Key, other.Key))
 			}
@@ -217,6 +218,7 @@ func (s *suite) Summarize(reports []explore.Report, counts []assertions.Count) (
 		for _, g := range s.groups {
 			others = slices.DeleteFunc(others, func(count assertions.Count) bool {
 				if count.Name == key(g) && searched[g.Name()] {
+					// count.Held is the number of runs that have had this key.
 					text += fmt.Sprintf("%s  %s, in %s\n", heading, g.Title(), textfmt.Plural(count.Held, "run"))
 					heading, groups = "", groups+1
 				}

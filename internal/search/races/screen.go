@@ -73,11 +73,15 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 	default:
 		return false
 	}
-	respond(control.Reply{Absent: !proceeds})
+	respond(control.Reply{Absent: !proceeds}) // Absent tells the test not to begin the group or the run.
 	return true
 }
 
 // noteScreened records the judgement of a random run, and reports whether the run counts in the search's report.
+//
+// In j, Random lists the columns that may have any value, Equal says that the run has the results of a serial run, and
+// Unchecked that it has neither passed nor failed. Unjudged says why the comparison cannot tell whether the data is
+// right.
 func (g *groupSearch) noteScreened(j control.Judgement) (isReported bool) {
 	g.Random = appendNew(g.Random, j.Random)
 	switch found, known := g.confirmed[j.Key]; {

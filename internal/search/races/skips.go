@@ -17,6 +17,7 @@ import (
 // transaction had locks in them. It gets each frame before the tap of package sequencer, which delays frames to order
 // statements. So it sees each reply when the server sends it.
 type skipWatcher struct {
+	// whether the service has statements with SKIP LOCKED
 	isOn   bool
 	conns  map[uint64]*watchedConn
 	tables []string
@@ -28,6 +29,7 @@ type watchedConn struct {
 	skipping *dbwire.Statement  // a statement with SKIP LOCKED, until it has its reply
 }
 
+// skipsLocked reports whether a statement has SKIP LOCKED. s.Names has all its tokens except constants.
 func skipsLocked(s dbwire.Statement) bool {
 	return strings.Contains(strings.ToLower(strings.Join(s.Names, " ")), " skip locked")
 }
@@ -51,7 +53,7 @@ func (w *skipWatcher) Take(p nodes.Packet, send func(network.Frame)) {
 		c.log.Request(p.Conn, p.Sender, p.Data, time.Duration(p.At))
 	case p.Kind == shm.FrameData:
 		c.log.Reply(p.Conn, p.Data, time.Duration(p.At))
-		if s := c.skipping; s != nil && s.Done != 0 {
+		if s := c.skipping; s != nil && s.Done != 0 { // the statement's reply has arrived
 			c.skipping = nil
 			for _, table := range s.Read {
 				if w.isLocked(table, c) {
@@ -82,7 +84,7 @@ func (w *skipWatcher) Serve(_ *eventqueue.Queue, r control.Request, respond func
 		clear(w.conns)
 	case control.BeginOrder, control.BeginSlowReplies:
 		w.tables = nil
-	case control.Skipped:
+	case control.Skipped: // the driver asks for w.tables
 		respond(control.Reply{Order: control.Order{Skipped: w.tables}})
 	default:
 	}

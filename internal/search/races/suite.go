@@ -136,6 +136,7 @@ func (s *suite) document(t run.Test) settings.Document {
 func (s *suite) settingsOf(t run.Test) journey.Settings {
 	own := s.spec.Settings
 	var recorded journey.Recorded
+	// t.Races has the settings of the failure file that is replayed. It is empty in a search.
 	if own.MailTLS && settings.Decode(t.Races, &recorded) == nil {
 		own.MailTLS = recorded.MailTLS
 	}
@@ -148,6 +149,7 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	if isGroup {
 		p.Env = append(p.Env, journey.Variable(g))
 	}
+	// A director decides the order of the database statements, and a sequencer enforces that order.
 	if director := orders.Replay(o.Chooser); director != nil {
 		q := s.newSequencer(nil, sequencer.Group{Director: director, Requests: len(g.Steps)})
 		return s.start(ctx, t, p, o, journey.OneOrder, q)
@@ -190,7 +192,7 @@ func (s *suite) start(
 	r, err := t.StartService(ctx, p, o, service)
 	r.Secrets = secrets
 	causes.Apply(r.Records, r.Guests)
-	r.OwnCluster, r.Left = true, 0 // Goroutines of the driver are no leaks of the service.
+	r.OwnCluster, r.Left = true, 0 // Left counts leaked goroutines, and the driver's goroutines are no leaks.
 	for _, e := range r.Records.All(records.Counted) {
 		r.Assertions = append(r.Assertions, assertions.Reached(e.Name))
 	}
@@ -201,7 +203,7 @@ func (s *suite) start(
 	}
 	s.missing.addRefusals(r.Notes)
 	for _, e := range r.Records.All(records.Compared) {
-		if how != journey.Probing { // A probe compares nothing.
+		if how != journey.Probing { // Probing only tries whether the service accepts changed requests.
 			s.compared = appendNew(s.compared, []string{e.Name})
 		}
 	}
@@ -253,6 +255,8 @@ func (s *suite) mayNeverMeet(test string) bool {
 		return g.Distinct() > 0 || g.test.Name == test && g.claim() != orders.NoTime
 	})
 	g, _ := s.group(test)
+	// Retries means that the group repeats one step under faults. With two browsers, its requests have separate
+	// sessions.
 	return s.oneAtATime != "" && !isKnown && !g.Retries() && !(s.servesOthers && g.HasTwoBrowsers())
 }
 

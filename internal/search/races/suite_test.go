@@ -19,6 +19,6 @@ func TestGroupOfASerialServiceIsUnjudgedWithoutOrders(t *testing.T) {
 	require.Empty(t, s.whyUnjudged(group.Name()))
 	s.oneAtATime = "pay"
 	require.Contains(t, s.whyUnjudged(group.Name()), "no order was run")
-	g.Stop(orders.Sequential)
-	require.Empty(t, s.whyUnjudged(group.Name()), "the orders have their own message")
+	g.Stop(orders.Sequential) // the search has ended because only one request at a time reaches the databases
+	require.Empty(t, s.whyUnjudged(group.Name()), "a stopped search of orders reports its reason itself")
 }

@@ -43,7 +43,7 @@ func TestWritesThatAreNotComparedAreNamed(t *testing.T) {
 
 	ignore := []string{journey.RedisPrefix + "cache:*"}
 	gaps := uncomparedWrites(j, effects, guests, ignore)
-	require.Contains(t, gaps[0].Remedy, "the only SQL database", "a second one is refused")
+	require.Contains(t, gaps[0].Remedy, "the only SQL database", "the remedy must not advise a second SQL database")
 	_, advised, _ := strings.Cut(gaps[1].Remedy, "--ignore ")
 	ignore = append(ignore, strings.Replace(advised, "KEY", "tries", 1))
 	require.NotContains(t, uncomparedWrites(j, effects, guests, ignore), gaps[1])

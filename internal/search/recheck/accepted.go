@@ -15,6 +15,7 @@ import (
 // recorded failure.
 func (s *session) isAccepted(f explore.Failure) bool {
 	return slices.ContainsFunc(s.accepted, func(accepted verdict.Stored) bool {
+		// MayBe compares two failures leniently, and HasValues compares the values in their messages.
 		return (accepted.MayBe(&f, nil) || accepted.IsExit(&f)) &&
 			(!s.isRecorded(f) || accepted.HasValues(&f) && !accepted.HasValues(verdict.CauseOf(s.File)))
 	})
@@ -26,7 +27,7 @@ func (t goTest) withoutAccepted(r search.Result) search.Result {
 	r.Findings = slices.DeleteFunc(slices.Clone(r.Findings), func(f explain.Finding) bool {
 		isAccepted := t.session.isAccepted(*f.Failure) && !t.isWanted(f)
 		if isAccepted {
-			r.Other = r.Other.Plus(acceptedRuns(f.Key, 0))
+			r.Other = r.Other.Plus(acceptedRuns(f.Key, 0)) // Other has the runs that belong to no single test.
 		}
 		return isAccepted
 	})

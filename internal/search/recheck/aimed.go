@@ -26,6 +26,7 @@ const similarBeforeAimed = 10
 // and in a tie the wider one. If no scope fits, aimed has no known rate.
 func (s *session) aim(standard Standard) (best provoke.Planner, aimed Aimed) {
 	test, isTest := s.subject.(goTest)
+	// The failure file stores the delays that provoke the failure (Aims), and its rate with each scope of delays.
 	stored := settings.Read(s.File.Config).Provocation
 	for scope := range settings.Scopes {
 		rate := stored.Rates[scope]
@@ -80,6 +81,7 @@ func (o observed) spareRuns() int {
 	if !d.restsOnAim {
 		return 0
 	}
+	// Rarer is the factor by which the bug may have become rarer and must still be ruled out.
 	return int(min(float64(o.needed(o.before)), o.Rarer*float64(d.fresh))) - o.freshRuns()
 }
 

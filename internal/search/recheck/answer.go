@@ -93,10 +93,10 @@ func (a Answer) Verdict() (Verdict, string) {
 		return Fails, "fails"
 	case a.Problem != nil:
 		return CannotTell, fmt.Sprintf("%.500v", a.Problem)
-	case a.Account.Doubts() != "":
+	case a.Account.Doubts() != "": // Some runs that were set aside may be failures.
 		return CannotTell, a.Account.Doubts()
 	case a.Account.Failed > 0 && a.Failed == 0:
-		return CannotTell, a.Account.Objection(false)
+		return CannotTell, a.Account.Objection(false) // Objection says why the runs are no success.
 	case a.Orders > 0 && a.Caveats.None():
 		return Passes, "passes in all orders"
 	case a.runs() == 0:

@@ -20,7 +20,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// challenged is the result of a challenge: the runs that try to break a fix with long delays.
+// challenged is the result of a challenge: the runs that try to break a fix with long delays. In Outlasted, Needed is
+// the shortest delay that has brought the failure back, or 0. Broken says that the fix does not work, and Other
+// describes a run with another failure that may be the same bug.
 type challenged struct {
 	provoke.Outlasted
 	account account.Account // how the runs have ended; a failure is set aside unless it breaks the fix
@@ -39,11 +41,12 @@ const maxKeys = 5
 
 // count adds a run that does not break the fix by itself.
 func (o *challenged) count(r run.Result, hasResult bool) {
-	o.account = o.account.Plus(r.Replaced)
+	o.account = o.account.Plus(r.Replaced) // the other executions of this run, which were set aside
 	switch {
 	case !hasResult:
 		o.account.SetAside(account.NoResult, 1)
 	case r.Failure != nil:
+		// NearReplay is the reason for a run that has failed although the replay has passed.
 		o.account.SetAside(cmp.Or(r.Aside, account.NearReplay), 1)
 		if len(o.keys) < maxKeys && !slices.Contains(o.keys, r.Failure.Key) {
 			o.keys = append(o.keys, r.Failure.Key)
@@ -130,7 +133,7 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 		c.Longest = verdict.Duration(usual.Result)
 	}
 	if !explain.NeedsLongDelays(cause, s.File.Choices) {
-		c.Before, _ = time.ParseDuration(s.File.Failure.At) // The file is valid.
+		c.Before, _ = time.ParseDuration(s.File.Failure.At) // how long the failing run took; the file is valid
 	}
 	makeRun := func(plan planner.Plan) (run.Planned, run.Result) {
 		ran := run.Planned{Test: test, Plan: plan}

@@ -81,7 +81,7 @@ func (l *looped) search(ctx context.Context, r round) Answer {
 	hasReached := func() bool { return !slices.Contains(l.reached(), false) }
 	if a.Found == nil && a.Problem == nil && !hasReached() {
 		watched := l.repeat(ctx, l.watched, isWanted, func(a Answer) bool { return isOver(a) || hasReached() })
-		watched.Account.SetAside(account.Probed, watched.Account.Passed)
+		watched.Account.SetAside(account.Probed, watched.Account.Passed) // passes with probes do not count
 		watched.Account.Passed = 0
 		a = a.plus(watched)
 	}
@@ -118,7 +118,7 @@ func answerOfProcess(test string, e loop.Ended, isWanted func(loop.Ended) bool) 
 	case e.Failure != nil:
 		a.Account.Failed++
 		a.add(*e.Failure, isWanted(e), 1, "")
-	case e.Lost != "":
+	case e.Lost != "": // why the process has no result
 		a.Account.SetAside(account.NoResult, 1)
 		a.Problem = errors.New(e.Lost)
 	case e.Passed == 0:

@@ -87,7 +87,7 @@ func (q Question) open(ctx context.Context, scratch string, t tracker, isCopy bo
 	switch {
 	case q.Package != "":
 		s.subject, err = openSimulation(ctx, s, isCopy)
-	case settings.Read(q.File.Config).Loop != "":
+	case settings.Read(q.File.Config).Loop != "": // found by repeating plain go test
 		s.subject, err = openLoop(ctx, s)
 	default:
 		s.subject, err = openTest(ctx, s)
@@ -147,6 +147,7 @@ func (s *session) replayFile(ctx context.Context) Answer {
 func (s *session) withLineCaveats(a Answer) Answer {
 	if a.Found == nil {
 		reached := s.reached()
+		// avoidedBranches notes each racing line that no run has reached, although its function was called.
 		a.Caveats, a.Account = a.Caveats.Plus(s.caveats(reached)), a.Account.Plus(s.avoidedBranches(reached))
 	}
 	return a

@@ -40,6 +40,8 @@ func TestAFailureIsRecognizedIfOnlyItsFileLineOrMessageChanges(t *testing.T) {
 	}
 }
 
+// A Searchable is a test with the status of its search. The verdict NotSeen means that the wanted failure has not
+// occurred, but with caveats. A Known finding had a failure file before the search.
 func TestOnlyATestThatRanWithoutAFailurePasses(t *testing.T) {
 	searched := search.Searchable{Test: "TestA", Status: search.WasSearched, Runs: 40}
 	partly := searched

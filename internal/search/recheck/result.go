@@ -161,6 +161,7 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 		if len(all.Caveats.Removed)+len(all.Caveats.Changed) > 0 {
 			r.Advice = "if your fix has rewritten the check, name its new line with --check FILE:LINE"
 		}
+	// Objection says why the account does not allow a claim of success, or is empty.
 	case !r.Account.IsVacuous() && r.Account.Objection(false) != "":
 		r.Reason = passed + ", but " + r.Account.Objection(false)
 	case all.Orders > 0:

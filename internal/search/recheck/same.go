@@ -22,6 +22,8 @@ var (
 // count against a fix. To be reported as the same failure, or to be accepted, a failure must have the same
 // verdict.Identity.
 func resembles(p gotest.Package, recorded, f explore.Failure) bool {
+	// Unplaced returns an identity without source positions. Its Waits names the functions in which goroutines wait,
+	// Phrases has the words of the whole message, and Form has the first words without values.
 	a, b := verdict.Unplaced(p, &recorded), verdict.Unplaced(p, &f)
 	a.Waits, a.Phrases = b.Waits, b.Phrases
 	equalWithout := func(part *regexp.Regexp) bool {
@@ -66,6 +68,7 @@ func (s *session) isRecorded(f explore.Failure) bool {
 // isVariant reports whether a wanted failure of a Go test has another message than the recorded failure, or other
 // goroutines that wait.
 func (s *session) isVariant(f *explore.Failure) bool {
+	// Guessed says that the file's key was derived from the test's output, which is not reliable.
 	if f == nil || s.stored.Failure == nil || s.stored.Guessed || s.isRecorded(*f) {
 		return false
 	}
@@ -76,6 +79,7 @@ func (s *session) isVariant(f *explore.Failure) bool {
 // is an error that wraps the recorded message.
 func (s *session) hasMessage(f *explore.Failure) bool {
 	now, recorded := verdict.IdentityOf(s.pkg, f).Form, verdict.IdentityOf(s.pkg, verdict.CauseOf(s.File)).Form
+	// A Gist is the beginning of a message without its values.
 	return message.Gist{strings.Fields(now)}.Wraps(message.Gist{strings.Fields(recorded)})
 }
 

@@ -39,7 +39,7 @@ func (s *session) searchConfig() search.Config {
 		Accepts: func(f *explore.Failure) bool { return s.isAccepted(*f) },
 		Out:     io.Discard, Err: io.Discard, Warn: warn, Tree: s.tree,
 	}
-	if s.waits != nil {
+	if s.waits != nil { // A fix is being judged, so check for delays that outlast a wait which it has not changed.
 		config.OutlastsOldWait = s.outlastsOldWait
 	}
 	return config
@@ -73,6 +73,7 @@ func (t goTest) reached() []bool { return t.engine.Reached() }
 func (t goTest) replay(_ context.Context, kept findings.Kept) Answer {
 	result, err := t.engine.Replay(kept, nil)
 	result = t.withoutAccepted(result)
+	// result.Other has the runs and the gaps that belong to no single test.
 	a := Answer{Problem: err, Account: result.Other}
 	for _, f := range result.Findings {
 		a.add(shownFailure(f), t.isWanted(f), 0, "")
@@ -145,6 +146,7 @@ func (l *skipLog) addTo(a Answer) Answer {
 // the output of tests, so if it wrote the failure file, the key that it would have given to the finding also counts.
 func (t goTest) isWanted(f explain.Finding) bool {
 	s := t.session
+	// s.Seen is the failure as an earlier Answer has reported it, if any.
 	guessed := s.Seen == nil && run.HasGuessedKey(s.File)
 	return s.isWanted(*f.Failure) || guessed && t.engine.HadKey(f, s.File.Failure.Key)
 }
@@ -158,7 +160,7 @@ func answerOf(result search.Result, failed error, isWanted func(explain.Finding)
 	}
 	for _, test := range result.Tests {
 		a.enumerated += test.Orders.Passed
-		if test.Orders.Suffice() {
+		if test.Orders.Suffice() { // Enough orders of statements were run for the test to count as searched.
 			a.Orders = test.Orders.Count
 		}
 		switch {

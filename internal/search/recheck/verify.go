@@ -30,8 +30,12 @@ const (
 	progressEvery = 5 * time.Second
 )
 
-// Verification finds out whether the code in the working directory is free of a failure. Question.For limits all new
-// runs; Question.Seeds and Question.Replay are not used.
+// Verification finds out whether the code in the working directory is free of a failure. Question names the failure,
+// and Standard says what it takes to call it fixed. Question.For limits all new runs; Question.Seeds and
+// Question.Replay are not used.
+//
+// Each replay and search returns an Answer. Its Times counts the runs with the recorded failure, and its Failed the
+// runs with any other failure.
 type Verification struct {
 	Question
 	Standard
@@ -104,7 +108,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	}
 	e := observed{Standard: v.Standard, before: v.Before, replay: s.withMissingSubtest(ctx, s.replayFile(ctx))}
 	e.replay.Caveats = e.replay.Caveats.Plus(s.removedChecks())
-	plain, isLoop := s.subject.(*looped)
+	plain, isLoop := s.subject.(*looped) // looped: the failure was seen only in a loop of plain go test
 	e.isLoop = isLoop
 	if e.replay.Found == nil && e.replay.Problem == nil && len(s.removed) == 0 {
 		if isLoop && !v.isMeasured {
@@ -136,7 +140,8 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 }
 
 // search adds the new runs to what is known after the replay: aimed runs, fresh runs (ordinary runs of a new search),
-// and runs that try to break the fix with long delays.
+// and runs that try to break the fix with long delays (challenge). e.demand returns how many aimed and fresh runs must
+// pass. Answer.Orders is positive if all statement orders of a request group have been run.
 func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	aims, aimed := s.aim(v.Standard)
 	e.aimed = aimed

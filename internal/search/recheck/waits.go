@@ -76,6 +76,7 @@ func (j *waitJudge) take() waitsSeen {
 func (s *session) outlastsOldWait(r run.Result) bool {
 	j, timeouts := s.waits, narrative.Timeouts(s.pkg, r.Result)
 	place, ok := outlastedWait(timeouts, recordedDelay(s.File.Choices))
+	// IsFault means a data race, or a crash in which the runtime or package sync rejects an operation.
 	isFault := run.IsFault(r.Failure) && !verdict.InTestCode(r.Failure) ||
 		verdict.SymptomOf(r.Failure) == verdict.DataRace
 	j.mu.Lock()
@@ -128,7 +129,7 @@ func outlastedWait(timeouts []narrative.Timeout, recorded time.Duration) (_ over
 
 // lengthOf returns for how long a delay lets timers fire, or 0 if that is not known.
 func lengthOf(d overlay.Delay) time.Duration {
-	if d.Point == 0 {
+	if d.Point == 0 { // not a delay at a point: points are numbered from 1
 		return 0
 	}
 	return d.Kind.Stall()

@@ -58,6 +58,7 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 		lines := linesOf(file)
 		lines.replacement = replacement
 		lines.locate(module)
+		// This is the status after a search that has found no failure, and whose runs have reached all watched lines.
 		return observed{search: Answer{Orders: 1, Caveats: lines.caveats([]bool{true, true})}}.result().Status
 	}
 	for _, c := range []struct {

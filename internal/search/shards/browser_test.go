@@ -29,10 +29,11 @@ func TestThePageWorksInABrowser(t *testing.T) {
 		bug.key, bug.from, bug.runs = fmt.Sprintf("shop_test.go:%d", 1000+i), 1, 1+i
 		bugs = append(bugs, bug)
 	}
+	// Merge only the first of the two shards of a nightly search.
 	merged := mergeInto(t, t.TempDir(), sampleNight(t, 1, &Merged{}, bugs)[0])
 	page := pageText(t, merged.folder)
 	require.Less(t, len(page), 2<<20, "the diagrams share their scripts")
-	if need.Record() != "" {
+	if need.Record() != "" { // the folder that the flag -record names
 		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "large.html"), []byte(page), 0o600))
 	}
 
@@ -56,7 +57,7 @@ func TestThePageWorksInABrowser(t *testing.T) {
 	defer server.Close()
 	_, err := chromium.Text(t.Context(), server.URL+"/reader", 5*time.Minute)
 	require.NoError(t, err)
-	require.Len(t, seen, 1, "the reader has not finished")
+	require.Len(t, seen, 1, "the script in reader.html has not finished")
 	require.Equal(t, `verdict: Failed
 missing: shard 2/2 is missing (test ./..., base seed 1)
 results: failed, never reached, never reached, held so far, held so far

@@ -71,7 +71,8 @@ func (m *Merged) addHistory(previous Merged) {
 			f.Prior = f.pooledRate()
 		}
 		f.Last = m.encounter(*f, night)
-		if m.has(f.Since) { // The finding is new in this merge.
+		// Since is the ID of the Call that has first found the bug, so the finding is new in this merge.
+		if m.has(f.Since) {
 			f.First, f.Before = f.Last, commitBefore(earlier, f.Last.Commit)
 		}
 	}

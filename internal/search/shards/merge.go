@@ -63,6 +63,7 @@ func (m Merge) Read() (*Merged, error) {
 	}
 	accepted := map[string]string{}
 	for path, reason := range m.Accepted {
+		// findings.Beside replaces the extension of a failure file's name; here it only removes it.
 		accepted[findings.Beside(filepath.Base(path), "")] = reason
 	}
 	merged := combine(shards, failures, previous, accepted)

@@ -143,7 +143,8 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		switch {
 		case seen[old.ID] != nil:
 		case !old.Status.ended() && slices.ContainsFunc(failures, func(f candidate) bool { return f.renames(old) }):
-			// After an upgrade, old has the same key as another finding. Both stay known until their own files pass.
+			// The replay of old's file now fails under another key. After an upgrade, old thus has the same key as
+			// another finding. Both stay known until their own files pass.
 			old.Status, old.Seen, old.Runs = Known, nil, 0
 			m.Findings = append(m.Findings, old)
 		default:
@@ -166,7 +167,8 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 	return m
 }
 
-// compareShards orders by search and shard. Among several calls of one shard, the call that got farthest is first.
+// compareShards orders by search and shard. (Shard.others is the number of shards minus one.) Among several calls of
+// one shard, the call that got farthest is first.
 func compareShards(a, b shard) int {
 	return cmp.Or(
 		cmp.Compare(a.Search.String(), b.Search.String()), a.Shard.others-b.Shard.others, a.Shard.index-b.Shard.index,
@@ -202,7 +204,7 @@ func missing(calls []Call) []string {
 		for len(rest) > 0 && rest[0].Search == first.Search && rest[0].Shard.others == first.Shard.others {
 			c := rest[0]
 			rest, present[c.Shard.index] = rest[1:], true
-			if c.Tests != "" {
+			if c.Tests != "" { // Tests is a hash of the list of tests that the shards have divided.
 				lists[c.Tests] = true
 			}
 			if !c.Done {
@@ -259,6 +261,9 @@ func groupFailures(failures []candidate, previous []Finding) map[string][]candid
 // earlierIDs maps each cause to the ID of the same bug in the previous merge. A match by failure file is preferred to a
 // match by cause, because after an edit another bug may be at the old line. Each ID is given out once: if an upgrade
 // splits one finding into several, one keeps the ID, and the rest are new findings.
+//
+// asKnownTo returns a cause as the release that stored the old cause would have recorded it. place leaves out its line
+// number and its wording.
 func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 	ids, continued := map[Cause]string{}, map[string]bool{}
 	for _, continues := range []func(old Finding, f candidate) bool{
@@ -298,6 +303,7 @@ func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 		if one.Accepted == "" { // the finding is accepted only if all of its failures are
 			f.Accepted = ""
 		}
+		// Also has the other scenarios that had this failure.
 		for _, scenario := range append([]string{one.Scenario}, one.Also...) {
 			where[scenario] = append(where[scenario], one.call.Shard)
 		}
@@ -373,6 +379,8 @@ func (m *Merged) problems() (undecided, notStarted []string) {
 			notStarted = append(notStarted, fmt.Sprintf("cannot tell: no group could be searched (%v)", search))
 		}
 	}
+	// OnlySkips says that all tests that a call has selected have skipped themselves. An account is vacuous if no run
+	// has passed or failed, and its Doubts describe the runs that may have been failures.
 	needsRuns := len(m.Tally.Scenarios) > 0 && slices.ContainsFunc(m.Calls, func(c Call) bool { return !c.OnlySkips })
 	if len(m.Missing)+len(m.Findings)+len(notStarted) == 0 && m.Account.IsVacuous() && needsRuns {
 		notStarted = append(notStarted, "none of these tests could be searched")

@@ -62,6 +62,7 @@ func (m *Merged) pageFinding(f Finding) triage.Finding {
 		shown.Notes = append(shown.Notes, "accepted: "+f.Reason)
 	}
 	if f.source != "" && f.Race == nil {
+		// Beside replaces the extension of a failure file.
 		shown.DiagramPath, shown.DiagramName = findings.Beside(f.source, ".html"), findings.Beside(f.File, ".html")
 	}
 	return shown
@@ -82,6 +83,8 @@ func (m *Merged) commands(f Finding) []triage.Command {
 	}
 }
 
+// bisectCommand returns the command that bisects a finding. h.Before is the commit of the last search before the
+// finding appeared, and h.First and h.Last are the first and the last search that had it.
 func bisectCommand(file string, h History) triage.Command {
 	c := triage.Command{Name: "bisect", Note: "Replace GOOD by a commit without the failure."}
 	good, bad := "GOOD", "HEAD"

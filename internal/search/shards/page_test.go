@@ -28,6 +28,8 @@ func pageText(t *testing.T, folder string) string {
 	return string(text)
 }
 
+// A night is one search with its merge. need.Record returns the folder into which tests write samples, or "".
+// LateFeatures counts the coverage features that a test first showed after its early runs.
 func TestTheReportShowsSevenNightlyMerges(t *testing.T) {
 	t.Chdir(t.TempDir())
 	merged, folders := sevenNights(t, "merged")
@@ -180,7 +182,7 @@ func TestAFolderOfRelease0a92090cIsMerged(t *testing.T) {
 	p := mergeInto(t, out, sample+"/shard").page()
 	require.Len(t, p.Findings, 1)
 	require.Equal(t, "known", p.Findings[0].Status)
-	require.Zero(t, p.Findings[0].First, "that release has not recorded it")
+	require.Zero(t, p.Findings[0].First, "that release did not record when a finding first appeared")
 	require.Equal(t, []int{1, 1}, []int{p.Nights[0].New, p.Nights[1].Known})
 	require.Equal(t, "unknown", p.Tonight().CPU())
 	require.Contains(t, pageText(t, out), " GOOD HEAD</code>")
@@ -212,6 +214,7 @@ func TestRecordsOfRevision2AreRead(t *testing.T) {
 	require.Equal(t, "3.9 h", repeated.Nights[6].CPU())
 	require.Equal(t, commitOf(7), repeated.Findings[0].Last.Commit)
 	known := repeated.Findings[1]
+	// Before is the last commit that was searched before the finding first appeared.
 	require.Equal(t, []string{commitOf(2), commitOf(3)}, []string{known.Before, known.First.Commit})
 	last, err := previousSingle(sample + "/shard")
 	require.NoError(t, err)

@@ -42,7 +42,7 @@ func (m *Merged) mergeProfiles(folders []string) error {
 	return errors.Join(failed, outfile.Write(filepath.Join(m.folder, summedProfileFile), p.encode()))
 }
 
-// setCode sets the code coverage of this merge, and of its entry in Merged.Nights, the history of merges.
+// setCode sets the code coverage of this merge (Merged.Code), and of its entry in Merged.Nights, the history of merges.
 func (m *Merged) setCode(packages []triage.Package) {
 	var all triage.Fraction
 	for _, p := range packages {

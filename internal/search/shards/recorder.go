@@ -82,6 +82,7 @@ func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
 // would be mistaken for this call's report if the call were killed.
 func (r *Recorder) start() error {
 	r.cpuBefore = cputime.Used()
+	// FormatRevision is the version of the record's format, and Revision is the version of the searched code.
 	r.record.FormatRevision, r.record.Started = revision, r.started.UTC().Truncate(time.Second)
 	r.record.Revision = searchedRevision(r.record.Command)
 	return errors.Join(remove(filepath.Join(r.folder, pageFile), []string{""}), r.Save())
@@ -164,7 +165,7 @@ func (r *Recorder) SetAssertions(counts []assertions.Count) {
 	})
 }
 
-// SetOnlySkips sets Call.OnlySkips.
+// SetOnlySkips records that all tests that a code change affects have skipped themselves.
 func (r *Recorder) SetOnlySkips() { r.update(func(record *Record) { record.OnlySkips = true }) }
 
 // SetTests records a hash of the full list of tests that the shards divide among themselves.
@@ -172,7 +173,7 @@ func (r *Recorder) SetTests(names []string) {
 	r.update(func(record *Record) { record.Tests = hashOfTests(names) })
 }
 
-// SetNoGroupSearched sets Call.NoGroupSearched.
+// SetNoGroupSearched records that no run of windtunnel races could have shown a race.
 func (r *Recorder) SetNoGroupSearched() {
 	r.update(func(record *Record) { record.NoGroupSearched = true })
 }

@@ -32,11 +32,11 @@ func TestAFindingKeepsItsStatusWhenAnUpgradeChangesItsKey(t *testing.T) {
 		"one is found anew": {
 			[]candidate{at("x", "found.json", "old a")}, map[string]Status{"x": Accepted, "old b": Gone},
 		},
-		"one key was that of two bugs": {
+		"two bugs had one key": {
 			[]candidate{at("y", "0.json", "old a"), at("x", "a.json", "old a")},
 			map[string]Status{"x": Accepted, "y": New, "old b": Gone},
 		},
-		"two keys were those of one bug": {
+		"one bug had two keys": {
 			[]candidate{at("x", "a.json", "old a"), at("x", "b.json", "old b")},
 			map[string]Status{"x": Accepted, "old b": Known},
 		},

@@ -71,6 +71,7 @@ func (f Finding) note() string {
 
 // totals returns the lines about runs, coverage and findings.
 func (m *Merged) totals() []string {
+	// m.Calls has a record for each search command that a shard has run, and m.Earlier the sum of all earlier merges.
 	runs := fmt.Sprintf("%s in %s",
 		describeRuns(m.Tally.Runs(), m.Tally.orders()), textfmt.Plural(len(counted(m.Calls)), "shard"))
 	if earlier := m.Earlier.Runs(); earlier > 0 {

@@ -24,7 +24,8 @@ func TestAShardIsWrittenAsIndexSlashCount(t *testing.T) {
 	}
 }
 
-// The fields of a Shard are its index from 0, and the number of other shards.
+// The fields of a Shard are its index from 0, and the number of other shards. Base derives the shard's base seed from
+// the base seed of the search.
 func TestShardsShareNoSeed(t *testing.T) {
 	require.Equal(t, uint64(7), Shard{}.Base(7))
 	seen := map[uint64]bool{}
@@ -104,7 +105,8 @@ func TestCountsAddUpOverSearchesButARepeatedSearchCountsOnce(t *testing.T) {
 		require.NoError(t, err)
 		r.Saw(explore.Ran{Scenario: "a", Outcome: explore.Outcome{
 			Reached: []explore.Count{{Name: "led", Times: 2}},
-			Faults:  []explore.Fault{{Kind: "cut", Injected: 3, Biting: 1}},
+			// Biting counts the injections that have had an effect.
+			Faults: []explore.Fault{{Kind: "cut", Injected: 3, Biting: 1}},
 		}})
 		r.SetAssertions([]assertions.Count{{Kind: "Reachable", Name: "full", Ran: base == 1, Held: 1}})
 		total, err := r.Finish(findings.Report{}, true, nil)

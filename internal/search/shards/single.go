@@ -31,7 +31,7 @@ func writeSinglePage(s shard, started time.Time) error {
 	if err != nil {
 		return err
 	}
-	failures, damaged := s.candidates()
+	failures, damaged := s.candidates() // its failures, and messages about unreadable files
 	m := combine([]shard{s}, failures, previous, nil)
 	m.Missing, m.folder = append(m.Missing, damaged...), s.folder
 	m.addHistory(previous)
@@ -69,7 +69,7 @@ func previousSingle(folder string) (Merged, error) {
 	if _, err := readRecord(folder, singleFile, &search); err != nil {
 		return Merged{}, err
 	}
-	if search.Number > last.Number {
+	if search.Number > last.Number { // Number counts the records of a folder
 		last = search.Merged
 	}
 	for i, f := range last.Findings {

@@ -24,7 +24,7 @@ type Tally struct {
 // Counts is what the runs of one scenario or test have covered.
 type Counts struct {
 	Runs int `json:"runs"`
-	// Counts the orders of windtunnel races; Runs does not include them.
+	// Orders counts the orders of statements that windtunnel races has run; Runs does not include them.
 	Orders      int               `json:"orders,omitempty"`
 	States      map[string]uint64 `json:"states,omitempty"` // how often each was reached
 	Faults      map[string]Fault  `json:"faults,omitempty"` // by kind
@@ -54,7 +54,7 @@ func CountsOf(o explore.Outcome) Counts {
 		put(&c.States, state.Name, state.Times)
 	}
 	for _, f := range o.Faults {
-		put(&c.Faults, f.Kind, Fault{f.Injected, f.Biting})
+		put(&c.Faults, f.Kind, Fault{f.Injected, f.Biting}) // Biting counts the faults that had an effect.
 	}
 	return c
 }

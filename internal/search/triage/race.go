@@ -43,20 +43,20 @@ type cell struct {
 	Waiting bool // whether the goroutine is in a wait that never ends
 }
 
-// lanesOf returns the table of some steps. Columns are in the order in which their goroutines appear in first, so that
-// the tables of two runs can be compared.
-func lanesOf(steps, first []Step) (l lanes) {
-	for _, s := range slices.Concat(first, steps) {
+// lanesOf returns the table of some steps. Columns are in the order in which their goroutines appear in reference, so
+// that the tables of two runs can be compared.
+func lanesOf(steps, reference []Step) (l lanes) {
+	for _, s := range slices.Concat(reference, steps) {
 		occurs := slices.ContainsFunc(steps, func(other Step) bool { return other.Goroutine == s.Goroutine })
 		if occurs && !slices.Contains(l.Goroutines, s.Goroutine) {
 			l.Goroutines = append(l.Goroutines, s.Goroutine)
 		}
 	}
-	between := make([]cell, len(l.Goroutines))
+	columnStates := make([]cell, len(l.Goroutines))
 	for i, s := range steps {
-		at, row := slices.Index(l.Goroutines, s.Goroutine), slices.Clone(between)
+		at, row := slices.Index(l.Goroutines, s.Goroutine), slices.Clone(columnStates)
 		row[at] = cell{Step: &steps[i]}
-		between[at] = cell{Paused: s.Mark == "delayed", Waiting: s.Mark == "still waits"}
+		columnStates[at] = cell{Paused: s.Mark == "delayed", Waiting: s.Mark == "still waits"}
 		l.Rows = append(l.Rows, row)
 	}
 	return l

@@ -27,10 +27,10 @@ func (p Page) Verdict() Verdict {
 		fmt.Sprintf("%s new and %s", number(night.New), plural(night.Known, "known finding", "known findings")))
 	missing := add(len(p.Missing) > 0, "shards are missing or did not finish")
 	undecided := add(len(p.Problems) > 0, plural(len(p.Problems), "problem prevents", "problems prevent")+" a verdict")
-	idle := add(night.Runs+night.Orders == 0, "there was no run")
+	idle := add(night.Runs+night.Orders == 0, "there was no run") // Orders counts the runs of windtunnel races
 	add(night.Accepted > 0, plural(night.Accepted, "finding is", "findings are")+" accepted")
 	stale := add(night.Stale > 0, plural(night.Stale, "finding is", "findings are")+" stale, and may still exist")
-	never := p.Count(NeverReached)
+	never := p.Count(NeverReached) // counts the properties with this result
 	unreached := add(never > 0, plural(never, "property was", "properties were")+" never reached")
 	unexplained := add(!failed && night.Accepted == 0 && p.Count(Failed) > 0,
 		plural(p.Count(Failed), "property was", "properties were")+" false in some run")

@@ -11,11 +11,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// controlSeeds is the number of seeds that the control runs give to crypto/rand. Each seed is run Times times.
+// controlSeeds is the number of seeds that the control runs give to crypto/rand. The constant Times is the number of
+// runs with each of these seeds.
 const controlSeeds = 4
 
-// controlCryptoRand tests whether crypto/rand is why the runs of one seed differ. It repeats the seed in a new process
-// in which crypto/rand is seeded, and adds the evidence to d.
+// controlCryptoRand tests whether crypto/rand is why the runs of one seed, whose results are in r, differ. It repeats
+// the seed in a new process in which crypto/rand is seeded, and adds the evidence to d.
 func (c Case) controlCryptoRand(ctx context.Context, r *repeated, d *Diagnosis) error {
 	if r.carriesOver() || !r.differsWithinProcess() {
 		return nil

@@ -55,7 +55,7 @@ func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 // calledNames returns the names of the imported package name that the functions of s call on the way to the event.
 func (s *source) calledNames(name string, stack []check.Place) map[string]bool {
 	called := map[string]bool{}
-	for f := range s.depths(stack) {
+	for f := range s.depths(stack) { // the functions of s that the stack reaches
 		if leading := f.leading(stack); leading[name] {
 			for _, selected := range f.selects[name] {
 				if leading[selected] {

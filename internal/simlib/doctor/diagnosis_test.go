@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
+// A diagnosis explains why two runs of one seed differ. With Observed, runs have shown the cause; otherwise it is only
+// a candidate.
 func TestADiagnosisSaysAsMuchAsIsKnown(t *testing.T) {
 	frames := slices.Repeat([]check.Place{{Function: "shop.order", Short: "shop.go:7"}}, 9)
 	for want, d := range map[string]doctor.Diagnosis{

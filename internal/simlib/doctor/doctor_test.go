@@ -65,19 +65,22 @@ func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
 		{"wallClock", wallClock, simvet.WallClock, "time.Now: use env.Now"},
 		{"dependency", dependency, simvet.WallClock, "time.Now: use env.Now"},
 		{"randomness", randomness, simvet.Randomness, "a new one each time"},
+		// A decoy also reads crypto/rand or the clock, but does not use the value.
 		{"cryptoDecoy", cryptoDecoy, simvet.Randomness, "but runs also differ if that is seeded"},
 		{"decoy", decoy, simvet.Randomness, "time.Now: use env.Now"},
 		{"sharedVariable", sharedVariable, simvet.SharedState, "package variable runs"},
+		// The runs of sharedAround share a variable of the enclosing function.
 		{"sharedAround", sharedAround(), simvet.SharedState, "something is carried over from run to run"},
 		{"fileSystem", fileSystem, simvet.Outside, "import os: "},
 		{"processNumber", processNumber, simvet.Outside, "runs of a process agree"},
 	} {
 		t.Run(plant.name, func(t *testing.T) {
 			d := diagnose(t, plant.body)
-			require.NotNil(t, d, "all runs had one trace")
+			require.NotNil(t, d, "the doctor has found no difference between the runs")
 			assert.Equal(t, plant.cause, d.Cause, "%s", d)
 			assert.Equal(t, planted(t, plant.name), d.Place, "%s", d)
 			assert.Contains(t, strings.Join(d.Evidence, "\n"), plant.evidence)
+			// Observed says that runs have shown the cause, which is otherwise only a candidate.
 			assert.Equal(t, plant.cause == simvet.SharedState, d.Observed)
 			assert.GreaterOrEqual(t, d.Divergence.Event, 0)
 			assert.NotEqual(t, d.Divergence.FirstEvent, d.Divergence.SecondEvent)
@@ -87,7 +90,7 @@ func TestEveryPlantedCauseIsNamedWithItsPosition(t *testing.T) {
 
 func TestAControlRunShowsCryptoRand(t *testing.T) {
 	d := diagnose(t, cryptoRand)
-	require.NotNil(t, d, "all runs had one trace")
+	require.NotNil(t, d, "the doctor has found no difference between the runs")
 	require.Contains(t, d.String(), "\ncause: crypto/rand (global randomness), at "+planted(t, "cryptoRand")+"\n")
 	require.Contains(t, d.String(), "simtest.Options.SeedCryptoRand")
 }

@@ -236,7 +236,7 @@ func (s *source) suspects(finding vet.Finding, stack []check.Place) []suspect {
 	if finding.Cause() == "" {
 		return nil
 	}
-	name, imported := finding.Declared()
+	name, imported := finding.Declared() // the package variable or import that the finding is about, if any
 	used := name != ""
 	var found []suspect
 	for f, depth := range s.depths(stack) {

@@ -18,6 +18,7 @@ const maxConcurrent = 6
 // first, because a stalled or retried operation is the likeliest cause. omitted is the number of operations beyond
 // maxConcurrent.
 func Concurrent(history []trace.Operation, part linear.Part) (indexes []int, omitted int) {
+	// part.Broken is the contradiction, and its field With lists the operations that belong to it.
 	wrong := history[part.Broken.Operation]
 	overlap := func(i int) int64 {
 		return min(endOf(history[i]), endOf(wrong)) - max(history[i].Called.Position, wrong.Called.Position)
@@ -37,7 +38,7 @@ func endOf(op trace.Operation) int64 {
 	switch {
 	case op.Ending == trace.Returned:
 		return op.Ended.Position
-	case op.Effect != trace.Stamp{}:
+	case op.Effect != trace.Stamp{}: // the system was observed to carry out the operation
 		return op.Effect.Position
 	}
 	return math.MaxInt64

@@ -4,7 +4,9 @@ import "github.com/windtunnel/windtunnel/sim/explore"
 
 // ByCause holds one value for each cause of failure of each scenario. The zero value is empty.
 type ByCause[T any] struct {
-	Variants bool // also separate the failures for which the function Variant differs
+	// Variants also separates failures with one cause that are likely to be different bugs, such as panics at two lines
+	// of a function; see Variant.
+	Variants bool
 	entries  []*entry[T]
 }
 

@@ -75,6 +75,7 @@ type Replayed struct {
 // progress may be nil.
 func (k Kept) Replay(ctx context.Context, body explore.Body, nearby int, progress io.Writer) (Replayed, error) {
 	printf := everySecond(progress, time.Now)
+	// Nearness limits the search among similar schedules.
 	answer, err := explore.Nearness{Runs: nearby, Progress: func(tried int) {
 		printf("the recorded choices pass; tried %d of %d similar schedules\n", tried, nearby)
 	}}.Replay(ctx, k.File, body)

@@ -102,6 +102,7 @@ func (p *Pipeline) addReplayed(r Replayed) {
 }
 
 func (p *Pipeline) causeOf(scenario string, f *explore.Failure) *Cause {
+	// A variant separates failures with one key that are likely to be different bugs; see the function Variant.
 	p.causes.Variants = true
 	c, _ := p.causes.Add(scenario, f)
 	return c

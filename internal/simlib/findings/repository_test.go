@@ -17,7 +17,7 @@ func TestFilesAreNamedFromTheRootOfTheRepository(t *testing.T) {
 	}
 	t.Chdir(below)
 	require.Equal(t, "cart/cart.go", inRepository("cart/cart.go"), "there is no repository")
-	require.NoError(t, os.WriteFile(filepath.Join(top, ".git"), nil, 0o600), "a worktree has a file")
+	require.NoError(t, os.WriteFile(filepath.Join(top, ".git"), nil, 0o600), "in a worktree, .git is a file")
 	require.Equal(t, "services/shop/cart/cart.go", inRepository("cart/cart.go"))
 	require.Equal(t, "sync@v1/mutex.go", inRepository("sync@v1/mutex.go"))
 }

@@ -12,7 +12,7 @@ import (
 // a panic, none counts as passed.
 func AccountOf(r explore.Report) account.Account {
 	a := account.Account{Started: r.Started, Passed: r.Passed, Failed: r.Failed}
-	a.SetAside(account.Diverged, r.Unrepeated)
+	a.SetAside(account.Diverged, r.Unrepeated) // runs whose repetition had another trace
 	a.SetAside(account.Inconclusive, r.Undecided)
 	if r.Panicked > 0 && r.Panicked >= r.Runs {
 		a.SetAside(account.Inconclusive, a.Passed)
@@ -36,9 +36,10 @@ func GapsOf(o explore.Outcome) []account.Gap {
 				"call Inject after AddNode, and name its nodes in Faults.Nodes")
 		}
 	}
-	for _, what := range o.Vacuous {
+	for _, what := range o.Vacuous { // checks that had nothing to judge
 		a.AddGap(what, "call Hold before World.Run and Linearizable after it, and let some operation succeed")
 	}
+	// Undone lists workloads that have not returned, and Unreached the calls of After and Inject that were never due.
 	for _, what := range slices.Concat(o.Undone, o.Unreached) {
 		a.AddGap(what, "no run gets there: use more random runs, or longer workloads that start before World.Run")
 	}

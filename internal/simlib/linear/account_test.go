@@ -42,6 +42,9 @@ func inputs(j explore.Judged, which []int) (texts []string) {
 	return texts
 }
 
+// Explain returns a Part for each independent part of a history, such as a key. A Part has an Order of its operations,
+// and their linearization Points. Whole says that the order covers all operations; otherwise Broken is the
+// contradiction. In a contradiction, With has the operations that conflict, and Right has the correct responses.
 func TestLegalHistoryHasAnOrder(t *testing.T) {
 	j := judged(model.Register(0), func(h *check.History) {
 		two, one := h.Call(0, model.Write[int]{Value: 2}), h.Call(1, model.Write[int]{Value: 1})
@@ -56,7 +59,7 @@ func TestLegalHistoryHasAnOrder(t *testing.T) {
 	assert.True(t, parts[0].Whole)
 	assert.Nil(t, parts[0].Broken)
 	assert.Equal(t, []string{"write 1", "read", "write 2", "read"}, inputs(j, parts[0].Order))
-	assert.Equal(t, []int64{2, 3, 3, 5}, parts[0].Points, "not in the order in which they were called")
+	assert.Equal(t, []int64{2, 3, 3, 5}, parts[0].Points, "the writes take effect in reverse order of their calls")
 }
 
 func TestLinearizationPointsAreWhereEffectsWereSeen(t *testing.T) {
@@ -89,7 +92,7 @@ func TestStaleReadIsReportedWithWhatItContradicts(t *testing.T) {
 	assert.False(t, part.Whole)
 	assert.Equal(t, []string{"put a=7", "put a=1", "get a", "put a=2"}, inputs(j, part.Order))
 	require.NotNil(t, part.Broken)
-	assert.Equal(t, 5, part.Broken.Operation, "what comes after it is not looked at")
+	assert.Equal(t, 5, part.Broken.Operation, "the stale read is blamed, and not the later read")
 	assert.Equal(t, []string{"put a=1", "put a=2", "get a"}, inputs(j, part.Broken.With),
 		"the value that is read was there, and was overwritten")
 	assert.Equal(t, []string{"2"}, part.Broken.Right)
@@ -105,7 +108,7 @@ func TestReadingTheOldValueAfterTheNewValueIsAContradiction(t *testing.T) {
 	})
 	broken := linear.Explain(j).Parts[0].Broken
 	require.NotNil(t, broken)
-	assert.Equal(t, []int{0, 2, 3}, broken.With, "the first read contradicts nobody")
+	assert.Equal(t, []int{0, 2, 3}, broken.With, "the first read is not part of the contradiction")
 	assert.Equal(t, `read by client 2 returned ""; new would have been correct`, broken.Describe(j))
 }
 
@@ -127,7 +130,7 @@ func TestARefusedOperationThatTookEffectIsNamed(t *testing.T) {
 		op.TookEffect()
 	})
 	account := linear.Explain(j)
-	assert.Equal(t, []int{0}, account.Denied)
+	assert.Equal(t, []int{0}, account.Denied) // Denied has the refused operations that took effect.
 	assert.Empty(t, account.Parts)
 }
 
@@ -194,7 +197,7 @@ func TestTheExplanationAgreesWithTheJudgement(t *testing.T) {
 		broken := checked(j, part.Broken.Operation)
 		for _, i := range part.Operations {
 			if checked(j, i).Return < broken.Return {
-				require.Contains(t, part.Order, i, "the order explains what was answered before")
+				require.Contains(t, part.Order, i, "the order must have each operation that returned earlier")
 			}
 		}
 		requireContradiction(t, j, part.Broken)
@@ -205,11 +208,11 @@ func TestTheExplanationAgreesWithTheJudgement(t *testing.T) {
 func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction) {
 	require.Contains(t, c.With, c.Operation)
 	end := checked(j, c.Operation).Return
-	// history returns the operations with the indexes in of as porcupine sees them when the wrong response arrives:
-	// some includes the wrong operation, and none leaves it out. If right is set, it replaces the wrong response. A
-	// call that has not ended by then may or may not have happened; if it did, it has its recorded response.
-	history := func(of []int, right *int) (some, none []porcupine.Operation) {
-		for _, i := range of {
+	// history returns the operations with the given indexes as porcupine sees them when the wrong response arrives,
+	// with and without the wrong operation. If right is set, it replaces the wrong response. A call that has not ended
+	// by then may or may not have happened; if it did, it has its recorded response.
+	history := func(indexes []int, right *int) (withWrong, withoutWrong []porcupine.Operation) {
+		for _, i := range indexes {
 			op := checked(j, i)
 			switch {
 			case i == c.Operation && right != nil:
@@ -221,24 +224,24 @@ func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction)
 				}
 			}
 			if op.Call < end {
-				some = append(some, op)
+				withWrong = append(withWrong, op)
 				if i != c.Operation {
-					none = append(none, op)
+					withoutWrong = append(withoutWrong, op)
 				}
 			}
 		}
-		return some, none
+		return withWrong, withoutWrong
 	}
 	all, others := history(c.With, nil)
 	require.False(t, porcupine.CheckOperations(j.Model, all))
 	require.True(t, porcupine.CheckOperations(j.Model, others))
-	explainsRight := func(of []int) bool {
+	explainsRight := func(indexes []int) bool {
 		return !slices.ContainsFunc(c.Right, func(text string) bool {
-			legal, _ := history(of, new(int(text[0]-'0')))
+			legal, _ := history(indexes, new(int(text[0]-'0')))
 			return !porcupine.CheckOperations(j.Model, legal)
 		})
 	}
-	require.True(t, explainsRight(c.With), "an operation behind one of %v is not listed", c.Right)
+	require.True(t, explainsRight(c.With), "With lacks an operation that makes one of %v correct", c.Right)
 	for _, i := range c.With {
 		fewer := slices.DeleteFunc(slices.Clone(c.With), func(k int) bool { return k == i })
 		if i != c.Operation {
@@ -251,7 +254,7 @@ func requireContradiction(t *rapid.T, j explore.Judged, c *linear.Contradiction)
 			}
 			require.False(t, porcupine.CheckOperations(j.Model, others) && explainsRight(fewer) &&
 				porcupine.CheckOperations(j.Model, anytime) && !porcupine.CheckOperations(j.Model, some),
-				"%v need not be there", checked(j, i))
+				"the contradiction holds without %v", checked(j, i))
 		}
 	}
 	everything := make([]int, len(j.Operations))
@@ -282,8 +285,8 @@ func TestALongHistoryIsExplainedWithinTheStepBudget(t *testing.T) {
 	})
 	part := linear.Explain(j).Parts[0]
 	assert.GreaterOrEqual(t, len(part.Order), 15_000)
-	once := linear.Explain(j).Parts[0]
-	assert.Equal(t, once, part, "one history, one account")
+	again := linear.Explain(j).Parts[0]
+	assert.Equal(t, again, part, "the same history must get the same explanation")
 }
 
 func TestAnInputThatDoesNotFormatItselfHasItsType(t *testing.T) {

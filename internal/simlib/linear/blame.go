@@ -16,6 +16,7 @@ const (
 // blame explains why a history is not linearizable. A response is unexplained if no sequential order of the operations
 // gives it. blame finds the operations that contradict this response, and responses that would have been right.
 func (m *model) blame(operations []operation, found finding) *Contradiction {
+	// found.blocked is the first operation with an unexplained response.
 	history := m.subhistoryBefore(operations, found.blocked)
 	c := history.contradiction(answers(operations, history.last()))
 	for _, state := range found.states {
@@ -90,8 +91,8 @@ func (c subhistory) isSubject(op operation) bool { return op.index == c.subject 
 // hasOrder reports whether some sequential order of the operations explains their responses. It returns false if the
 // limit on trials (calls of the model's Step) is reached.
 func (c subhistory) hasOrder() bool {
-	if c.sorter == nil {
-		return c.search(c.operations).whole && c.left >= 0
+	if c.sorter == nil { // Only models such as a queue have a sorter, which finds an order without a search.
+		return c.search(c.operations).whole && c.left >= 0 // whole: the order explains all responses
 	}
 	c.left -= len(c.operations)
 	_, judgement := c.sorter.sort(c.operations)

@@ -18,6 +18,8 @@ func Example() {
 		h.Call(1, model.Read{}).Return(1)
 		r.Linearizable("the register", model.Register(0), h, time.Minute)
 	})
+	// Judged has the histories that the run has checked. Broken is the contradiction in a part of a history, and With
+	// lists the operations that it involves. Answered returns an operation's result as text.
 	for _, part := range linear.Explain(outcome.Judged[0]).Parts {
 		fmt.Println(part.Broken.Describe(outcome.Judged[0]))
 		for _, i := range part.Broken.With {

@@ -39,7 +39,8 @@ func (s *sorter) explain(operations []operation) (part Part, ok bool) {
 	if order, judgement = s.sort(history.without().operations); judgement == explore.Undecided {
 		return part, false
 	}
-	// Cut the order at the first dequeue whose response came later, because it may disagree with that response.
+	// Cut the order at the first dequeue whose response came later, because it may disagree with that response. Such an
+	// operation is optional (the order may leave it out), but not lost (without any response).
 	known := slices.IndexFunc(order, func(op *operation) bool {
 		return op.optional && !op.lost && s.Access(op.input, op.output).Kind == Read
 	})

@@ -41,7 +41,7 @@ func (w workload) output(value int) any {
 	return model.Some(value)
 }
 
-// play generates a linearizable history.
+// play generates a linearizable history. Judged.Checked has its operations in the form that porcupine takes.
 func (w workload) play(random *rand.Rand) explore.Judged {
 	type client struct {
 		op     *check.Operation
@@ -180,7 +180,9 @@ func TestSortingAgreesWithPorcupine(t *testing.T) {
 }
 
 // verify checks the explanation of a history (a linear.Part): it replays the part's order against the model, and has
-// porcupine confirm the contradiction, if the part has one.
+// porcupine confirm the contradiction, if the part has one. Whole means that the order has all operations. Otherwise
+// Broken is the contradiction: Operation has the wrong response, With lists the operations that cannot all be correct,
+// and Right has the responses that would have been correct.
 func verify(w workload, j explore.Judged, part linear.Part) error {
 	state := j.Model.Init()
 	for n, i := range part.Order {
@@ -245,8 +247,9 @@ func TestALongHistoryIsJudgedAndItsWrongResponseIsFound(t *testing.T) {
 		assert.NotEmpty(t, part.Broken.Right, "%+v", w)
 		assert.LessOrEqual(t, len(part.Broken.With), 12, "%+v", w)
 		assert.Contains(t, part.Broken.With, slices.IndexFunc(j.Operations, func(op trace.Operation) bool {
+			// Answered returns an operation's response as text.
 			return strings.HasSuffix(linear.InputText(op), " "+linear.Answered(j.Operations[wrong]))
-		}), "%+v: the write of the value", w)
+		}), "%+v: the contradiction must include the write of the wrong value", w)
 		assert.Greater(t, len(part.Order), w.operations/2, "%+v", w)
 	}
 }

@@ -16,10 +16,10 @@ type item struct {
 	isOrdered        bool       // orderItems has placed it
 }
 
-// scheduleQueue looks for a linearization of the operations of a queue, and gives each operation a moment. It orders
-// the items, gives each dequeue that found nothing a moment at which the queue can be empty, and then lets every other
-// operation happen as early as that order and those moments allow. If any valid order exists, the resulting order meets
-// the deadline of every operation.
+// scheduleQueue looks for a linearization of the operations of a queue, and gives each operation a moment. h has the
+// operations grouped by their values. It orders the items, gives each dequeue that found nothing a moment at which the
+// queue can be empty, and then lets every other operation happen as early as that order and those moments allow. If any
+// valid order exists, the resulting order meets the deadline of every operation.
 func (h grouped) scheduleQueue() (placed []placement, ok bool) {
 	items, unused, ok := h.items()
 	if !ok {
@@ -75,7 +75,7 @@ func (h grouped) items() (items []*item, unused []*operation, ok bool) {
 		items = append(items, it)
 	}
 	slices.SortFunc(items, func(a, b *item) int { return cmp.Compare(a.inBy, b.inBy) })
-	lost := h.lostReads
+	lost := h.lostReads // the dequeues without a response
 	for _, it := range items {
 		if it.dequeue == nil && len(lost) > 0 {
 			it.takeBy(lost[0], never)

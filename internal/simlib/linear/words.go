@@ -63,7 +63,7 @@ func (c *Contradiction) Describe(j explore.Judged) string {
 		text += "returned " + Answered(op)
 	}
 	switch {
-	case len(c.Right) > 0:
+	case len(c.Right) > 0: // the responses that some linearization would explain
 		return text + "; " + oneOf(c.Right) + " would have been correct"
 	case len(c.States) > 0:
 		return text + "; the state must have been " + oneOf(c.States)

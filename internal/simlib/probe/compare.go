@@ -28,6 +28,8 @@ type comparison struct {
 // run runs a seed, and keeps that many events of its trace. The bubble's clock follows the virtual time if settle,
 // which waits until the bubble's other goroutines are blocked, is set.
 func (c comparison) run(seed uint64, keep int, settle func()) explore.Outcome {
+	// Worlds record in natives.Probed whether they allow real ("native") goroutines and timers, and any use of them
+	// that they catch.
 	natives.Probed = &natives.Bubble{Settle: settle}
 	return check.Execute(check.Settings{Name: c.name, Chooser: explore.Random.New(seed), Keep: keep}, c.body)
 }

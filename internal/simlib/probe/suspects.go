@@ -30,7 +30,7 @@ const maxSuspects = 8
 // run calls settle to wait until the other goroutines of its synctest bubble are blocked. isGuess says that the lines
 // are only in packages that have run, and may not have run themselves.
 func findSuspects(run func(settle func())) (all []string, isGuess bool) {
-	s := suspects{deeds: map[string][]string{}, known: map[string]bool{}}
+	s := suspects{actions: map[string][]string{}, known: map[string]bool{}}
 	for id := range goroutines.All() {
 		s.known[id] = true
 	}
@@ -57,27 +57,27 @@ func findSuspects(run func(settle func())) (all []string, isGuess bool) {
 		}
 	}
 	s.addClockReads(ran, ran)
-	isGuess = len(s.deeds) == 0
+	isGuess = len(s.actions) == 0
 	if isGuess { // A function that allocates nothing is not known to have run.
 		s.addClockReads(ran, nil)
 	}
-	for _, place := range slices.Sorted(maps.Keys(s.deeds)) {
-		deeds := slices.Compact(slices.Sorted(slices.Values(s.deeds[place])))
-		all = append(all, place+" "+strings.Join(deeds, ", and "))
+	for _, place := range slices.Sorted(maps.Keys(s.actions)) {
+		actions := slices.Compact(slices.Sorted(slices.Values(s.actions[place])))
+		all = append(all, place+" "+strings.Join(actions, ", and "))
 	}
 	return all[:min(len(all), maxSuspects)], isGuess
 }
 
 type suspects struct {
-	deeds map[string][]string // what lines do, by "file:line"
-	known map[string]bool     // the goroutines and folders that have been examined
+	actions map[string][]string // what lines do, by "file:line"
+	known   map[string]bool     // the goroutines and folders that have been examined
 }
 
 // add notes what a line of the user's code does. The stack of a timer in a library's goroutine has no such line, but
 // the stack that started the goroutine does.
-func (s suspects) add(line frames.Line, deed string) {
+func (s suspects) add(line frames.Line, action string) {
 	if natives.OwnerOf(line) == natives.User {
-		s.deeds[line.String()] = append(s.deeds[line.String()], deed)
+		s.actions[line.String()] = append(s.actions[line.String()], action)
 	}
 }
 

@@ -37,6 +37,8 @@ func (s Story) contradictions(b *strings.Builder) (first time.Duration, c citati
 		if judged.Judgement != explore.NotLinearizable || judged.Name != s.Outcome.Failure.Key {
 			continue
 		}
+		// The parts of a history are checked separately. part.Broken is the response that no order of a part explains,
+		// and part.Whole says that an order of all its operations was found.
 		for _, part := range linear.Explain(judged).Parts {
 			if part.Broken == nil {
 				if !part.Whole {
@@ -76,7 +78,7 @@ func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) 
 		}
 		table.row(when(op.Called.At), "to "+answeredAt(op), fmt.Sprintf("client %d", op.Client), text+remark)
 	}
-	with := part.Broken.With
+	with := part.Broken.With                         // the operations whose responses cannot all be correct
 	if more := len(with) - maxOperations; more > 0 { // the latest ones are the most informative
 		table.row("...", "", "", fmt.Sprintf("and %d before these", more))
 		with = with[more:]

@@ -53,7 +53,7 @@ func TestStoryOfAHistoryWithoutAnOrderNamesItsOperations(t *testing.T) {
 		"  +0.000s  to the end  client 3  put a=2: no response, took effect at +1.000")
 	assert.Contains(t, text, "  client 1  get a: 1\n")
 	assert.NotContains(t, text, "put b=1", "it has another key")
-	assert.NotContains(t, text, "put a=0", "it contradicts nobody")
+	assert.NotContains(t, text, "put a=0", "the contradiction does not need this operation")
 	assert.Equal(t, text, described.Text())
 }
 

@@ -21,6 +21,7 @@ func Example() {
 				{ID: 2, At: 2 * time.Second, Lane: "n2/take", Kind: trace.Note, Text: "took it"},
 			},
 		},
+		// Asked is the number of choices in the run, and Loud is how many of them were not the default.
 		Seed: 5, Base: 1, Run: 3, Strategy: "random", Asked: 20, Loud: 4,
 	}
 	fmt.Print(described.Text())

@@ -65,7 +65,8 @@ func mostInformative(lines [][]trace.Choice, failedAt time.Duration) [][]trace.C
 	return telling
 }
 
-// Matters returns a line that says how many choices of a reduced run are left. It is empty for any other run.
+// Matters returns a line that says how many choices of a reduced run are left, out of the s.Asked choices that the run
+// has made. It is empty for any other run.
 func (s Story) Matters() string {
 	n := len(s.Choices)
 	if s.Shrunk == 0 {
@@ -96,7 +97,7 @@ func (s Story) Matters() string {
 // passes without one of them, or was not tried without it.
 func (s Story) withoutIt(choices []trace.Choice) string {
 	for _, c := range choices {
-		if flip, tried := s.Flips[c.Key]; !tried || flip.Passes {
+		if flip, tried := s.Flips[c.Key]; !tried || flip.Passes { // A flip is the outcome without one choice.
 			return ""
 		}
 	}

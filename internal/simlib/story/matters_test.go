@@ -34,12 +34,12 @@ func reduced() story.Story {
 		},
 	}
 	s.Shrunk, s.Runs, s.Choices = 212, 57, explore.Choices{}
-	s.Flips = map[string]explore.Flip{}
+	s.Flips = map[string]explore.Flip{} // the result of the run without each choice
 	for _, c := range s.Outcome.Choices {
 		s.Choices[c.Key], s.Flips[c.Key] = c.Answer, explore.Flip{Passes: true}
 	}
 	s.Flips["delay m-east>g1/HIGH 3"] = explore.Flip{Key: "whole snapshots"}
-	s.Closest = &explore.Closest{
+	s.Closest = &explore.Closest{ // the passing run that differs least
 		Without: "stall g1#0/push 7",
 		Failing: trace.Event{ID: 6, At: at(14120), Lane: "g1", Kind: trace.Deliver, Text: "pressure REJECT"},
 	}
@@ -85,11 +85,11 @@ func TestStorySaysWhenNoChoiceOrNoFaultMatters(t *testing.T) {
 	s.Choices, s.Closest = explore.Choices{}, nil
 	assert.Contains(t, s.Text(), "\nfails under the default schedule: none of 1204 choices matters\n")
 	s.Choices = explore.Choices{"stall g1#0/push 7": 4}
-	assert.Contains(t, s.Text(), "\n1 of 1204 choices matters:\n", "its script has faults")
+	assert.Contains(t, s.Text(), "\n1 of 1204 choices matters:\n", "the trace has scripted faults")
 	s.Outcome.Trace = nil
 	assert.Contains(t, s.Text(), "\n1 of 1204 choices matters; no fault is needed:\n")
 	s.Choices = explore.Choices{"pick somebody 3": 9}
-	assert.Contains(t, s.Text(), "\n  +0.000s  pick  somebody 3: 9\n", "nobody found words for it")
+	assert.Contains(t, s.Text(), "\n  +0.000s  pick  somebody 3: 9\n", "a choice without a description")
 }
 
 func TestStorySaysHowManyChoicesWereNotTried(t *testing.T) {

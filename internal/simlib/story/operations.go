@@ -126,7 +126,7 @@ func (s Story) rowsOf(op trace.Operation, actions []race.Action, until uint64) [
 		}
 	}
 	if op.Ending != trace.Open && op.Ended.Step <= until {
-		text := linear.InputText(op) + " returns: " + linear.Answered(op)
+		text := linear.InputText(op) + " returns: " + linear.Answered(op) // Answered is the result as text
 		rows = append(rows, row(op.Ended.Step, op.Ended.At, caller, text))
 	}
 	return rows
@@ -154,7 +154,7 @@ func (s Story) timedWait(op trace.Operation, step race.Action, earlier []race.Ac
 			return ""
 		}
 	}
-	if step.From.At == step.At {
+	if step.From.At == step.At { // From is the event that has caused the step
 		return ""
 	}
 	for _, site := range s.Outcome.Sites {

@@ -54,5 +54,5 @@ func TestAShrunkStoryHasTheOriginalSeedAndTheReducedRun(t *testing.T) {
 		Outcome: explore.Outcome{Steps: 8}, Seed: 7, Base: 1, Run: 3, Strategy: "pct", Asked: 9, Loud: 1,
 		Replay: "go test", Shrunk: 5, Runs: 40, Unverified: 1, Choices: left, Flips: flips,
 	}, story.OfShrunk(1, found, shrunk, "go test"))
-	require.NotZero(t, story.OfShrunk(1, found, explore.Shrunk{}, "").Shrunk, "it was reduced, if only from no choices")
+	require.NotZero(t, story.OfShrunk(1, found, explore.Shrunk{}, "").Shrunk, "it counts as shrunk even from 0 choices")
 }

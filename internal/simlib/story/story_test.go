@@ -35,7 +35,8 @@ func golden(t *testing.T, name, text string) {
 
 func at(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// backpressure returns the story of a made-up failure, in which a gate pushes windows at the level REJECT.
+// backpressure returns the story of a made-up failure, in which a gate pushes windows at the level REJECT. Asked is the
+// number of the run's choices, and Loud counts the choices that were not the default.
 func backpressure() story.Story {
 	events := []trace.Event{
 		{ID: 1, At: 0, Lane: "g1", Kind: trace.Node, Text: "boot"},
@@ -74,8 +75,8 @@ func TestStoryHasTheFailureSeedSettingsEventsAndReplayCommand(t *testing.T) {
 	} {
 		assert.Contains(t, text, described)
 	}
-	assert.Equal(t, 1, strings.Count(text, "slow link"), "a fault is told once, where it begins")
-	assert.NotContains(t, text, "step  ", "a step says only that a task went on")
+	assert.Equal(t, 1, strings.Count(text, "slow link"), "a fault is shown once, where it begins")
+	assert.NotContains(t, text, "step  ", "events that only say that a task has run are left out")
 }
 
 func TestBriefHasTheFailureItsSeedAndItsReplay(t *testing.T) {

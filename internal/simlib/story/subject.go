@@ -39,7 +39,8 @@ func (s Story) subjectEvents(b *strings.Builder) (replacesEnd bool, rest []trace
 		table.write(b)
 		return true, all
 	}
-	_, total := tail(all, 0, isListed)
+	_, total := tail(all, 0, isListed) // the number of events that a story can list
+	// f.Who is the node or task that has failed, if any.
 	if total <= tailEvents || len(subject.IDs) == 0 && (len(subject.Nodes) == 0 || !f.Invariant || f.Who != "") {
 		return false, all
 	}

@@ -185,6 +185,7 @@ func (g *Jobs) workflows() (all []protocol.WorkflowSpec) {
 		all = append(all, w)
 	}
 	g.label = job
+	// A plan that is not Closed has a rate instead of users. Mix divides that rate by weights.
 	if len(all) == 1 && !all[0].Plan.Closed && with(g, plans, "is a mix", false, false, true) {
 		parts, _ := all[0].Plan.Mix([]uint32{2, 1}) // the weights are valid
 		all = append(all, all[0])
@@ -208,9 +209,9 @@ func (g *Jobs) plan(short bool) load.Plan {
 		p = load.WithStages(time.Second, load.Stage{From: rate / 2, To: rate + 5, For: d / 2},
 			load.Stage{From: rate, To: rate, For: d / 2})
 	case "random":
-		p.Seed = 7
+		p.Seed = 7 // random instead of even intervals
 	case "continued":
-		p.First = 1000
+		p.First = 1000 // the arrivals continue the numbers of an earlier job
 	case "users":
 		p = load.WithUsers(load.Stage{From: 2, To: 7, For: d / 2}, load.Stage{From: 7, To: 7, For: d / 2})
 		p.Pause, p.Spread = 300*time.Millisecond, load.Spread{Width: 50 * time.Millisecond, Normal: true}

@@ -47,6 +47,7 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 			file.HasTwin, file.HasSequel, file.HasLogin = seed%2 == 0, seed%3 == 0, seed%5 == 0
 			file.Widen(r, nil, true)
 		})
+		// IsShared says that the twin and the main workflow share one load by weights.
 		if file.HasTwin && file.Model == ConstantRate && !file.IsShared {
 			file.TwinWaits = time.Duration(seed%4) * time.Second
 		}

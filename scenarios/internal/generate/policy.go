@@ -66,7 +66,7 @@ func (p *Policy) Rights(client string) gate.Rights {
 		return p.teams[0]
 	}
 	rights := p.teams[1]
-	rights.All = p.operator && client == topo.Client(2)
+	rights.All = p.operator && client == topo.Client(2) // an operator sees and cancels all jobs
 	return rights
 }
 

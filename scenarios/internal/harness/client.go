@@ -10,7 +10,7 @@ import (
 func (c *Cluster) NewClient(env core.Env, name string, first int) (*client.Client, error) {
 	config := client.DefaultConfig()
 	config.Listen, config.Gate = c.Host.Address(name), c.gateAddresses(first)
-	c.Client(&config)
+	c.Client(&config) // lets the scenario adjust the configuration
 	c.certify(name, "client")
 	made, err := client.New(env, config)
 	if err != nil {

@@ -29,8 +29,8 @@ type serviceRun struct {
 	env   core.Env
 	to    load.RequestRecorder
 	steps []load.Step
-	pacer *load.Pacer // nil in a closed plan
-	crowd *load.Crowd // nil in an open plan
+	pacer *load.Pacer // schedules the arrivals of an open plan; nil in a closed plan
+	crowd *load.Crowd // schedules the users of a closed plan; nil in an open plan
 	draws *gen.Source // the random values of the iterations, such as pauses
 
 	visits              []*visit
@@ -71,7 +71,7 @@ func (e serviceEngine) Run(ctx context.Context, env core.Env, a load.Assignment,
 		now := env.Now()
 		r.advance(now)
 		stopped = r.release(ctx, now)
-		e.tap.Ran(&r.Assignment, r.elapsed(now))
+		e.tap.Ran(&r.Assignment, r.elapsed(now)) // records until which time of its plan the engine has run
 		next, hasMore := r.nextArrival(now)
 		if !hasMore && len(r.visits) == 0 {
 			e.tap.Ran(&r.Assignment, a.Plan.Duration)
@@ -182,7 +182,7 @@ func (r *serviceRun) send(v *visit, planned, now core.Instant) {
 		Planned: r.elapsed(planned), Late: now.Sub(planned),
 	})
 	cause := r.service.respond(v.request, r.elapsed(now), step.Target.Timeout)
-	v.due, v.takes = now.Add(v.request.Takes), v.takes+v.request.Takes
+	v.due, v.takes = now.Add(v.request.Takes), v.takes+v.request.Takes // Takes is the target's response time
 	v.sample = load.Sample{
 		Planned: planned, Sent: now, Outcome: v.request.Outcome, Status: v.request.Status, Cause: cause,
 		Counted: v.request.Outcome != stats.NotSent, Phases: stats.Phases{Connect: v.request.Takes},
@@ -197,7 +197,7 @@ func (r *serviceRun) send(v *visit, planned, now core.Instant) {
 
 // receive records the response to a visit's request, and reports whether the visit has ended with it.
 func (r *serviceRun) receive(v *visit, now core.Instant) (hasEnded bool) {
-	v.request.Unread = now.Sub(v.due)
+	v.request.Unread = now.Sub(v.due) // how long the response has waited for the worker
 	r.record(v, now)
 	var pause time.Duration
 	isOK := v.sample.Outcome == stats.OK

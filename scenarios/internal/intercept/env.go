@@ -84,7 +84,7 @@ func (e *env) call(site *Site, f func(stalls bool) error) error {
 func (e *env) Sleep(ctx context.Context, d time.Duration) error {
 	site := callingSite()
 	err := e.call(site, func(bool) error { return e.simulated.Sleep(ctx, d) })
-	if err == nil && site != nil && !site.isOfDisk {
+	if err == nil && site != nil && !site.isOfDisk { // the wait for a simulated disk is no timeout
 		e.director.Met(site, Timeout)
 	}
 	return err
@@ -141,7 +141,8 @@ func (s *signal) Refuses() bool {
 	return site != nil && s.env.director.Refuses(site)
 }
 
-// simulatedEndpoint is what an endpoint of a simulated node has beyond core.Endpoint.
+// simulatedEndpoint is what an endpoint of a simulated node has beyond core.Endpoint. It signs texts (Notary), tells on
+// which machine it listens (Placer), and may dial an address that leads to several nodes (Redialer).
 type simulatedEndpoint interface {
 	core.Endpoint
 	peers.Notary

@@ -55,6 +55,7 @@ func (c *aggregateOnce) Observe(o check.Observation) error {
 	case fact.ResultIn:
 		if f.Verdict != "stale token" {
 			s := c.shareOf(f.Job, f.Workflow, f.Datacenter)
+			// The verdict "changed" means that this result replaces the datacenter's earlier result.
 			s.result, s.outdated = true, s.outdated && f.Verdict != "changed"
 		}
 	case fact.Opened:

@@ -72,7 +72,7 @@ func (c *callbackIsolation) Observe(o check.Observation) error {
 	case fact.Subscribed:
 		key := subscriptionKey{session(f.Job), f.Subscription}
 		*c.subscriptions.get(key) = delivery{key: key}
-	case fact.Unfollowed:
+	case fact.Unfollowed: // the client has closed the session, or stopped renewing its subscription
 		for _, h := range c.subscriptions.order {
 			h.closed = h.closed || h.key.sessionKey == session(f.Job) && !f.Open
 		}
@@ -81,10 +81,11 @@ func (c *callbackIsolation) Observe(o check.Observation) error {
 			return fmt.Errorf("%s: push %d of job %s is taken in by the task that calls %s",
 				o.Node, f.Number, f.Job, busy.key.name)
 		}
+		// Known means that the push is a duplicate, and Skipped that pushes before it are missing.
 		if !f.Known && !f.Skipped {
 			c.queue(session(f.Job), f.Number, o)
 		}
-	case fact.HandedOver:
+	case fact.HandedOver: // a subscription's task is about to call its callback
 		return c.deliver(c.subscriptions.get(subscriptionKey{session(f.Job), f.Subscription}), f, o)
 	case fact.CallbackEnded:
 		h := c.subscriptions.get(subscriptionKey{session(f.Job), f.Subscription})
@@ -172,6 +173,7 @@ func (c *callbackIsolation) checkDelay(h *delivery, at time.Duration) error {
 	if h.free.at > since.at {
 		since = h.free
 	}
+	// The node's own delays do not count toward the time taken.
 	if taken := c.taken(since, h.key.node, at); taken > c.bound {
 		return fmt.Errorf("%s: push %d of job %s waits for %s for %v, must be handed over within %v",
 			h.key.node, h.waiting[0].number, h.key.job, h.key.name, taken, c.bound)

@@ -40,8 +40,8 @@ type pushHistory struct {
 
 // sessionKey identifies the session in which one incarnation of a client follows a job.
 type sessionKey struct {
-	life
-	job string
+	life // the client's node and its incarnation
+	job  string
 }
 
 type subscriptionKey struct {
@@ -70,14 +70,14 @@ func (c *clientOrder) Observe(o check.Observation) error {
 	switch f := o.Event.(type) {
 	case fact.Pushed:
 		return c.pushed(f)
-	case fact.WindowTaken:
+	case fact.WindowTaken: // The gate has read a revision of a window, to push it.
 		key := windowKey{f.Job, f.Window}
 		if f.Revision != c.windows[key]+1 {
 			return fmt.Errorf("window %d of %s was taken at revision %d after %d",
 				f.Window, f.Job, f.Revision, c.windows[key])
 		}
 		c.windows[key] = f.Revision
-	case fact.Followed:
+	case fact.Followed: // A client has opened a session.
 		*c.sessions.get(session(f.Job)), *c.results.get(session(f.Job)) = f.After, 0
 		c.followed[session(f.Job)]++
 		if after, resumes := c.audit.takeResume(clientJob{o.Node, f.Job}); resumes {
@@ -87,21 +87,21 @@ func (c *clientOrder) Observe(o check.Observation) error {
 					o.Node, f.Job, f.After, after)
 			}
 		}
-	case fact.Learned:
+	case fact.Learned: // A session has received a revision of the job's result.
 		last := c.results.get(session(f.Job))
 		if f.Revision <= *last {
 			return fmt.Errorf("%s: result of job %s has revision %d after %d",
 				o.Node, f.Job, f.Revision, *last)
 		}
 		*last = f.Revision
-	case fact.PushIn:
+	case fact.PushIn: // A push has reached a session.
 		return c.arrive(session(f.Job), f)
 	case fact.Subscribed:
 		key := session(f.Job)
 		*c.subscriptions.get(subscriptionKey{key, f.Subscription}) = received{last: *c.sessions.get(key)}
 	case fact.PushesDropped:
 		return c.drop(subscriptionKey{session(f.Job), f.Subscription}, f)
-	case fact.HandedOver:
+	case fact.HandedOver: // A subscription's callback is about to get a push.
 		return c.deliver(subscriptionKey{session(f.Job), f.Subscription}, f)
 	default:
 		return errIgnored
@@ -150,6 +150,8 @@ func (c *clientOrder) arrive(key sessionKey, f fact.PushIn) error {
 	case onlySession && ahead && !known:
 		return fmt.Errorf("%s: push %d of job %s, from %d, came after %d, and nothing explains the hole",
 			key.node, f.Number, f.Job, f.From, *last)
+	// Known says that the session takes the push for a duplicate, and Skipped that it ignores the push because earlier
+	// pushes are missing.
 	case known != f.Known, !known && ahead != f.Skipped:
 		return fmt.Errorf("%s: push %d of job %s, from %d, came after %d: known %v, left to come again %v",
 			key.node, f.Number, f.Job, f.From, *last, f.Known, f.Skipped)

@@ -43,8 +43,9 @@ func (c *conservation) result(f fact.Ended) error {
 	return nil
 }
 
-// End implements check.Invariant. Every stream must be accounted for, and every result and every client's totals
-// must be correct.
+// End implements check.Invariant. Every stream must be accounted for, and every result and every client's totals must
+// be correct. audit.Truth records the requests that have really reached the target. A witness is a client's session
+// whose results are checked.
 func (c *conservation) End() error {
 	for _, truth := range c.audit.Truth.Streams() {
 		if err := c.checkStream(truth); err != nil {

@@ -9,7 +9,8 @@ import (
 )
 
 // checkWitness compares the totals that a client's session (the witness) has received with the result that it has
-// received.
+// received. The session's Books accumulate its pushes. A result's Books compare the planned arrivals with what was
+// counted, with one line for each shard.
 func (c *conservation) checkWitness(w *witness) error {
 	totals := w.session.Books()
 	if totals.Final == nil {
@@ -49,6 +50,7 @@ func (j *jobTotals) revision(n uint64) (fact.Ended, bool) {
 // exceed applied + refused + unknown + missing.
 func (c *conservation) checkShardBounds(job string, l stats.Line) error {
 	var executed, released uint64
+	// Truth has the requests that have really reached the target.
 	for _, truth := range c.audit.Truth.where(func(e *Executed) bool {
 		s := &e.Stream
 		return s.Job == job && s.Datacenter == l.Datacenter && s.Workflow == l.Workflow && s.Shard == l.Shard
@@ -56,6 +58,8 @@ func (c *conservation) checkShardBounds(job string, l stats.Line) error {
 		executed, released = executed+truth.Counts.Sent(), released+truth.Released
 	}
 	applied, refused := l.Applied.Sent(), l.Refused.Sent()
+	// There is no upper bound if a lost worker's requests cannot be counted, or if faults may have hidden from all
+	// nodes how long the load has run.
 	bounded := !l.Uncounted && !c.audit.Model.MayLoseTime(job)
 	if executed < applied+refused || bounded && released > applied+refused+l.Unknown+l.Missing {
 		return fmt.Errorf("shard %d of %s in %s: executed %d, released %d, "+

@@ -24,6 +24,7 @@ func checkHistory(t *testing.T, make func(*Audit) check.Invariant, parts ...hist
 	outcome := check.Execute(check.Settings{Name: "tale"}, func(r *check.Run) {
 		s := NewAudit(r)
 		s.World = r.World(sim.Config{})
+		// standalone runs the invariant without the dispatcher that usually passes it the facts.
 		r.Hold(standalone{make(s)})
 		for _, part := range parts {
 			for _, step := range part {
@@ -48,7 +49,8 @@ func by(node string, at time.Duration, events ...core.Event) history {
 }
 
 // engine returns a history in which a worker's engine executes n requests of a stream at one time of its monotonic
-// clock, which equals the World's clock. Each request gets its response after latency.
+// clock, which equals the World's clock. Each request is released (started), and gets its response after latency. The
+// Tap records what the engine has really executed.
 func engine(worker string, s stats.Stream, at time.Duration, n int, latency time.Duration) history {
 	return history{func(audit *Audit, observe func(check.Observation)) {
 		tap := &Tap{audit: audit, worker: worker, silence: 15 * time.Second}
@@ -103,9 +105,9 @@ func (all historyTests) test(t *testing.T, make func(*Audit) check.Invariant) {
 	}
 }
 
-func requireViolation(t *testing.T, want, objection string) {
-	require.Equal(t, want == "", objection == "", objection)
-	require.Contains(t, objection, want)
+func requireViolation(t *testing.T, want, violation string) {
+	require.Equal(t, want == "", violation == "", violation)
+	require.Contains(t, violation, want)
 }
 
 // The Tap records what the load engines have really executed.

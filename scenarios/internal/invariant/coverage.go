@@ -68,7 +68,7 @@ func (v *coverage) Observe(o check.Observation) error {
 		v.when(f.To == backpressure.Reject, "the level rose to REJECT")
 		v.when(f.From == backpressure.Reject, "the level fell from REJECT")
 	case fact.Accepted:
-		v.when(f.Known, "a key was known")
+		v.when(f.Known, "a key was known") // a repeated submission: its idempotency key already had a job
 	case fact.State:
 		*v.terminal.get(f.Job) = f.To.Terminal()
 		v.run.Reached("a job was " + f.To.String())
@@ -111,7 +111,7 @@ func (v *coverage) observeOtherNodes(o check.Observation) {
 	case fact.LoadEnded:
 		v.when(f.State == protocol.EndCutOff, "a worker that was cut off stopped by itself")
 	case fact.PushIn:
-		v.when(f.Known, "a push came twice")
+		v.when(f.Known, "a push came twice") // Known: the push is a duplicate
 	case fact.CallbackEnded:
 		v.when(f.Panicked, "a callback panicked")
 	case fact.PushesDropped:

@@ -41,7 +41,7 @@ func (v *lifeCycleCoverage) observe(o check.Observation) {
 	case fact.Opened:
 		v.when(f.Stream.Attempt > 1, "a successor was opened")
 		v.when(f.Stream.Attempt > 2, "a successor had a successor")
-	case fact.ContextMade:
+	case fact.ContextMade: // a completed workflow has provided values to its dependents
 		v.when(f.Version > 1, "a dependent was opened")
 		v.run.Reached("a context was made")
 	case fact.StartQueued:
@@ -73,7 +73,7 @@ func (v *lifeCycleCoverage) observe(o check.Observation) {
 	case fact.Restored:
 		v.when(!f.State.Terminal(), "a restarted gate continued a job")
 		v.when(f.State.Terminal(), "a restarted gate had a result")
-	case fact.Displaced:
+	case fact.Displaced: // another process has taken the worker's name
 		v.run.Reached("a worker was displaced")
 	case fact.Leaving:
 		v.when(f.Waits != "", "a node that leaves waited")
@@ -83,7 +83,8 @@ func (v *lifeCycleCoverage) observe(o check.Observation) {
 	}
 }
 
-// queued records why a start waits. fact.StartQueued explains the reasons.
+// queued records why a start waits: another job uses its "target", its "place" (a datacenter) is absent or too small,
+// it is not its "turn", or there is no "room" because the cores are in use.
 func (v *lifeCycleCoverage) queued(f fact.StartQueued) {
 	if f.Why == "" {
 		return

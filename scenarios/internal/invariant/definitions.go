@@ -16,7 +16,8 @@ const (
 	fromJobFile  = "to runs of a job file"
 )
 
-// Definitions has a row for each invariant.
+// Definitions has a row for each invariant. An invariant observes allFacts, or only the facts of the leading gate:
+// leaderFacts as soon as the gate notes them, storedFacts once the ledger has stored them.
 func Definitions() []Definition {
 	return []Definition{
 		{Conservation, storedFacts, "",

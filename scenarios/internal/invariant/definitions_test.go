@@ -68,7 +68,10 @@ func notes(node string, events ...core.Event) func(*plot) {
 	}
 }
 
-// violations has a way to break each invariant, by its name.
+// violations has a way to break each invariant, by its name. Three helpers make facts about aStream: entry(n, window,
+// before, more) says that the gate has counted entry n, which adds more requests to those before it; taken(window,
+// revision, n) that it has taken a window with n requests for a push; and over(n) that the load has ended with n
+// requests. accepted, planned and completed are facts about job j1.
 var violations = map[string]func(*plot){
 	Conservation:      decides(entry(1, 7, 0, 11)),
 	Once:              decides(fact.Opened{Stream: aStream}, entry(1, 7, 0, 4), entry(1, 7, 0, 4)),
@@ -187,7 +190,7 @@ func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure 
 		gates := shape.GateNames()
 		p := &plot{Audit: NewAudit(r), gate: gates[len(gates)-1], envs: map[string]core.Env{}}
 		shape.Datacenters, shape.Workers = 1, 1
-		p.Shape, p.Mild = shape, true
+		p.Shape, p.Mild = shape, true // Mild: no fault of the run may change a job's result
 		p.Watch(r.World(sim.Config{Stalls: sim.Quiet()}))
 		p.hold(slices.DeleteFunc(p.all(), func(i check.Invariant) bool { return i.Name() != name }))
 		for _, node := range append(shape.Servers(), "c1") {

@@ -23,7 +23,7 @@ type dispatcher struct {
 	ignoring orderedMap[reflect.Type, memberSet] // the members that are known to ignore a type of facts
 	broken   string                              // the name of the member that has returned an error
 
-	// ShownIgnoring has, for each fact in views.shown, the entry of ignoring for that fact's type.
+	// shownIgnoring has, for each fact in views.shown, the entry of ignoring for that fact's type.
 	shownIgnoring [viewCount][]*memberSet
 }
 

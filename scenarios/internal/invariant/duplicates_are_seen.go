@@ -71,6 +71,8 @@ func (c *duplicatesAreSeen) result(f fact.ResultIn) error {
 	return nil
 }
 
+// compare orders a result against the held result: by the sender's fencing token, and then by the result number, which
+// is (Incarnation, Count).
 func (h *heldResult) compare(f fact.ResultIn) int {
 	return cmp.Or(
 		cmp.Compare(f.Token, h.result.Token),

@@ -93,7 +93,7 @@ type frameChecker interface {
 func (a *Audit) watchFrames(checkers []frameChecker) {
 	f, scratch := new(frame), new(wire.Scratch)
 	a.World.ObserveMessages(func(e sim.Exchange) {
-		isCopy := a.NextIsCopy
+		isCopy := a.NextIsCopy // the message is a duplicate that the scenario has injected
 		a.NextIsCopy = false
 		if isCopy || !topo.IsManager(e.Node) && !topo.IsGate(e.Node) {
 			return

@@ -74,14 +74,14 @@ func (c *honestQuantiles) Observe(o check.Observation) error {
 			w := c.jobs.get(f.Stream.Job).windows.get(f.Window)
 			*w = append(*w, samples{f.Stream, from, s.applied})
 		}
-	case fact.WindowTaken:
+	case fact.WindowTaken: // the gate has read a revision of a window, to push it
 		j := c.jobs.get(f.Job)
 		*j.taken.get(revisionOf{f.Window, f.Revision}) = len(*j.windows.get(f.Window))
 	case fact.Ended:
-		in := c.jobs.get(f.Job).results.get(f.Revision)
+		ranges := c.jobs.get(f.Job).results.get(f.Revision)
 		for _, s := range c.streams.order {
 			if s.stream.Job == f.Job {
-				*in = append(*in, samples{s.stream, 0, s.applied})
+				*ranges = append(*ranges, samples{s.stream, 0, s.applied})
 			}
 		}
 	default:
@@ -132,7 +132,7 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 // got with the true latencies.
 func (c *honestQuantiles) End() error {
 	for _, w := range c.audit.allWitnesses() {
-		totals := w.session.Books()
+		totals := w.session.Books() // the accumulated content of all pushes
 		j := c.jobs.get(w.session.Job())
 		if err := w.arrivals(j.planned); err != nil {
 			return err
@@ -145,8 +145,8 @@ func (c *honestQuantiles) End() error {
 		if totals.Final == nil {
 			continue
 		}
-		in := *j.results.get(totals.Final.Revision)
-		if err := compareSketch(&totals.Final.Measures.Latency, c.latencies(in)); err != nil {
+		ranges := *j.results.get(totals.Final.Revision)
+		if err := compareSketch(&totals.Final.Measures.Latency, c.latencies(ranges)); err != nil {
 			return fmt.Errorf("result %d of %s: %w", totals.Final.Revision, totals.Final.Job, err)
 		}
 	}
@@ -183,17 +183,18 @@ func (c *honestQuantiles) window(w *witness, j *quantiles, known protocol.Window
 	if all.Count() == 0 && got.Parts != nil && got.Counts().Sent() > 0 {
 		return nil // too large for a push, so the gate omitted the quantiles
 	}
-	in := (*j.windows.get(known.K))[:*j.taken.get(revisionOf{known.K, uint64(known.Revision)})]
-	if err := compareSketch(&all, c.latencies(in)); err != nil {
+	ranges := (*j.windows.get(known.K))[:*j.taken.get(revisionOf{known.K, uint64(known.Revision)})]
+	if err := compareSketch(&all, c.latencies(ranges)); err != nil {
 		return fmt.Errorf("window %d of %s revision %d: %w", known.K, w.session.Job(), known.Revision, err)
 	}
 	return nil
 }
 
 // latencies returns the true latencies of the samples, in ascending order.
-func (c *honestQuantiles) latencies(in []samples) []time.Duration {
+func (c *honestQuantiles) latencies(ranges []samples) []time.Duration {
 	var out []time.Duration
-	for _, s := range in {
+	for _, s := range ranges {
+		// Truth records the requests that have really reached the target, through taps (hooks) in the load engines.
 		all := c.audit.Truth.Stream(s.stream).Latencies
 		out = append(out, all[min(s.from, uint64(len(all))):min(s.to, uint64(len(all)))]...)
 	}

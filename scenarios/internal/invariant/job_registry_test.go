@@ -170,7 +170,7 @@ func into(registry **jobRegistry) func(*Audit) check.Invariant {
 func TestASubmissionThatTheGateNeverAcceptedMakesNoJob(t *testing.T) {
 	for _, taken := range []bool{true, false} {
 		var registry *jobRegistry
-		objection := checkTimed(t, into(&registry),
+		violation := checkTimed(t, into(&registry),
 			action{0, "c1", func(core.Env) { registry.call("k", submit{}) }},
 			action{0, topo.Gate, func(env core.Env) {
 				if taken {
@@ -179,7 +179,7 @@ func TestASubmissionThatTheGateNeverAcceptedMakesNoJob(t *testing.T) {
 			}},
 			action{0, "c1", func(core.Env) { registry.call("k", getStatus{"j1"}).Return(protocol.JobSubmitted) }},
 		)
-		require.Equal(t, !taken, objection != "", objection)
+		require.Equal(t, !taken, violation != "", violation)
 	}
 }
 
@@ -210,7 +210,7 @@ func TestARetryOfASubmissionMayArriveTooLate(t *testing.T) {
 func TestAnAbandonedCancelCountsOnceTheGateAcceptsIt(t *testing.T) {
 	for _, taken := range []bool{true, false} {
 		var registry *jobRegistry
-		objection := checkTimed(t, into(&registry),
+		violation := checkTimed(t, into(&registry),
 			action{0, "c1", func(core.Env) { registry.call("k", submit{}) }},
 			at(0, topo.Gate, fact.Accepted{Job: "j1", Key: "k"}),
 			action{0, "c1", func(core.Env) { registry.call("k", cancel{"j1"}) }},
@@ -221,6 +221,6 @@ func TestAnAbandonedCancelCountsOnceTheGateAcceptsIt(t *testing.T) {
 				env.Note(fact.State{Job: "j1", To: protocol.JobCompleted})
 			}},
 		)
-		require.Equal(t, taken, objection != "", objection)
+		require.Equal(t, taken, violation != "", violation)
 	}
 }

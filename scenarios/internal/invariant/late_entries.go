@@ -120,6 +120,7 @@ func (c *lateEntries) result(f fact.Ended) error {
 
 // End implements check.Invariant. Each client that has a job's result must have the right histogram of lateness in it.
 func (c *lateEntries) End() error {
+	// A witness is a client's session that is checked at the end of the run. Its Books have all that it has received.
 	for _, w := range c.audit.allWitnesses() {
 		final := w.session.Books().Final
 		if final == nil {

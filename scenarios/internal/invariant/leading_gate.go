@@ -37,9 +37,9 @@ func (c *leaders) Observe(o check.Observation) error {
 		if f.Token > c.token {
 			c.node, c.token = o.Node, f.Token
 		}
-	case fact.Stored:
+	case fact.Stored: // The write of a checkpoint has begun.
 		*c.stored.get(checkpointOf{o.Node, f.Job, f.Number}) = c.token
-	case fact.Saved:
+	case fact.Saved: // The checkpoint is durable.
 		began := *c.stored.get(checkpointOf{o.Node, f.Job, f.Number})
 		if c.token != 0 && o.Node != c.node && began == c.token { // a gate whose ledger has no lease notes no term
 			return fmt.Errorf("%s wrote checkpoint %d of job %s after %s had begun to lead", o.Node, f.Number, f.Job,
@@ -55,7 +55,8 @@ func (c *leaders) Observe(o check.Observation) error {
 func (c *leaders) End() error { return nil }
 
 // leadingGate presents several gates that lead one after another to the invariants as a single gate that restarts. It
-// drops the facts of a gate that no longer leads, because the ledger refuses that gate's writes.
+// drops the facts of a gate that no longer leads, because the ledger refuses that gate's writes. A life is one
+// incarnation of a node, from boot to crash.
 type leadingGate struct {
 	process life // the gate process that leads, or has led last
 	token   uint64

@@ -119,6 +119,7 @@ func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 	inB := aStream
 	inB.Datacenter = "dc-b"
 	opened := by("g1", 0, accepted, fact.Opened{Stream: aStream}, fact.Opened{Stream: inB})
+	// last marks an entry as the final entry of its stream.
 	wholeA := by("g1", 0, result("dc-a"), last(entry(1, 7, 0, 4)))
 	wholeB := by("g1", 0, fact.StreamClosed{Stream: inB}, result("dc-b"))
 	outdatedB, changedB := by("g1", 0, result("dc-b"), fact.StreamClosed{Stream: inB}), result("dc-b")
@@ -154,8 +155,9 @@ func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 
 var planned = fact.Planned{Job: "j1", Deadline: 10 * time.Second, ResultWait: 5 * time.Second}
 
-// The invariant noResidue requires that every node forgets a job some time after its end, and keeps no task for it.
-// "It" in the names of the cases is the job; in the last case it is the request to stop.
+// The invariant noResidue requires that every node forgets a job some time after its end, and keeps no task for it. A
+// manager notes fact.EndReached when it learns of the end. "It" in the names of the cases is the job; in the last case
+// it is the request to stop.
 func TestNoResidueLooksAtEveryNode(t *testing.T) {
 	stream := aStream.String()
 	ran := at(1, "w-a1", fact.LoadAccepted{Stream: aStream}, fact.LoadEnded{Stream: aStream})
@@ -215,7 +217,7 @@ func TestNoResidueLooksAtEveryNode(t *testing.T) {
 // up. So the manager may keep the job for longer.
 func TestNoResidueLetsAManagerWaitForWorkersDuringFaults(t *testing.T) {
 	disturbed := func(s *Audit) check.Invariant {
-		s.Disturbed = 30 * time.Second
+		s.Disturbed = 30 * time.Second // Nodes may be down or unreachable until this time.
 		s.recordWorker(&worker.Config{Dead: time.Second, Retention: Retention})
 		return newNoResidue(s)
 	}
@@ -224,6 +226,8 @@ func TestNoResidueLetsAManagerWaitForWorkersDuringFaults(t *testing.T) {
 	require.Contains(t, checkTimed(t, disturbed, append(over, slept(42))...), "m-a still keeps j1")
 }
 
+// A client notes fact.Followed when it subscribes to a job, fact.Learned when it gets the result, and fact.NotFinished
+// when the gate no longer knows the job.
 func TestLivenessRequiresThatJobsEndAndClientsLearnOfIt(t *testing.T) {
 	follows := at(1.5, "c1", fact.Followed{Job: "j1"})
 	runs := at(1, "g1", accepted, planned)
@@ -249,7 +253,7 @@ func TestLivenessRequiresThatJobsEndAndClientsLearnOfIt(t *testing.T) {
 }
 
 // Managers end a job at its deadline if the gate has not ended it. That is correct only if the gate was unable to end
-// the job, as when it is paused.
+// the job, as when it is paused. fact.StopReached says that a worker has learned that its load must stop.
 func TestManagersMayEndAJobOnlyIfTheGateCannot(t *testing.T) {
 	moments := []action{
 		at(1, topo.Gate, accepted, fact.Planned{Job: "j1", Deadline: 3 * time.Second},
@@ -263,5 +267,5 @@ func TestManagersMayEndAJobOnlyIfTheGateCannot(t *testing.T) {
 	}
 	require.Empty(t, checkTimed(t, paused, late...))
 	require.Contains(t, checkTimed(t, paused, moments...), "is over, which runs", "before the deadline")
-	require.Contains(t, checkTimed(t, newOneOutcome, late...), "is over, which runs", "the gate was there")
+	require.Contains(t, checkTimed(t, newOneOutcome, late...), "is over, which runs", "the gate was not paused")
 }

@@ -118,6 +118,7 @@ func (c *liveness) Observe(o check.Observation) error {
 		j := c.jobs.get(f.Stream.Job)
 		j.progress = j.progress || f.Delta.Planned() > 0
 	case fact.StartQueued:
+		// Why says what the start waits for.
 		if j := c.jobs.get(f.Job); f.Why != "" {
 			j.waited = true
 		}

@@ -19,8 +19,8 @@ import (
 // A worker may send load only for an attempt that the gate has opened and this worker has accepted, while its
 // heartbeats get responses, and until shortly after a stop.
 //
-// In this file, a case has a name, the events, and a part of the expected error, or "" if the invariant must hold. by
-// and at make a node record facts at a time.
+// In this file, a case has a name, the events, and a part of the expected error, or "" if the invariant must hold. The
+// helpers by and at make a node record facts at a time.
 func TestOnlyTheAssignedWorkerSendsLoadWhileItMay(t *testing.T) {
 	sends := func(worker string, at time.Duration) history { return engine(worker, aStream, at, 1, 0) }
 	opened := by("g1", 0, fact.Opened{Stream: aStream})
@@ -98,6 +98,7 @@ func TestNextAttemptDoesNotCatchUpInABurst(t *testing.T) {
 // The invariant capacity checks that no core is allocated twice, that queues stay within their bounds, and that
 // backpressure levels follow from how full a buffer is.
 func TestCoresAreAllocatedOnce(t *testing.T) {
+	// give allocates cores of a worker. Of is the worker's total of cores.
 	give := func(job string, cores uint32) fact.Allocated {
 		return fact.Allocated{Worker: "w1", Job: job, Workflow: "wf", Cores: cores, Of: 4}
 	}
@@ -153,7 +154,8 @@ func TestWorkersThatLeaveGetNoNewLoad(t *testing.T) {
 
 func TestArrivalsThatWereNotSentNeedAValidReason(t *testing.T) {
 	accepted := by("w1", 0, fact.LoadAccepted{Stream: aStream, Planned: 10})
-	// end returns the end of an attempt that has sent some arrivals, and has not sent others for a reason.
+	// end returns the end of an attempt that has sent some arrivals, and has not sent others for a reason. The state
+	// EndLeft means that the worker has shut down.
 	end := func(state protocol.EndState, sent uint64, reason stats.Reason, not uint64) history {
 		f := fact.LoadEnded{Stream: aStream, State: state, Cumulative: ok(sent)}
 		f.Cumulative.NotSent[reason] = not

@@ -17,7 +17,9 @@ type noDoubleBooking struct {
 	workers orderedMap[process, []booking]
 	closed  orderedMap[stats.Stream, bool]
 	ended   orderedMap[string, bool]
-	known   orderedMap[keptKey, bool] // by manager process and job: the manager has allocated cores for the job
+	// KeptKey is a life (one incarnation of a node) and a job. known says that this manager process has allocated cores
+	// for the job.
+	known   orderedMap[keptKey, bool]
 	leaders orderedMap[termOf, process]
 }
 
@@ -55,7 +57,7 @@ func (c *noDoubleBooking) Observe(o check.Observation) error {
 			cores = max(cores, 1) // it shares a core of its job; only a successor may run without any
 		}
 		*runs = append(*runs, booking{f.Stream, cores})
-		return c.check(o.Node, *runs, f.Of)
+		return c.check(o.Node, *runs, f.Of) // f.Of is the worker's total number of cores
 	case fact.LoadEnded:
 		runs := c.workers.get(by)
 		*runs = slices.DeleteFunc(*runs, func(b booking) bool { return b.stream == f.Stream })
@@ -65,7 +67,9 @@ func (c *noDoubleBooking) Observe(o check.Observation) error {
 		*c.ended.get(f.Job) = *c.ended.get(f.Job) || f.To.Terminal()
 	case fact.Allocated:
 		*c.known.get(keptKey{life(by), f.Job}) = true
-	case fact.EndReached: // a new manager that learns of the end first stops the load, and reserves nothing for it
+	// A manager has learned that the job has ended. A new manager that learns this before it has allocated cores stops
+	// the load, and reserves nothing for it.
+	case fact.EndReached:
 		*c.ended.get(f.Job) = *c.ended.get(f.Job) || c.known.find(keptKey{life(by), f.Job}) == nil
 	default:
 		return errIgnored

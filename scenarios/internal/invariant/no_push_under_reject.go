@@ -34,7 +34,7 @@ const maxInitialDelay = 200 * time.Millisecond
 // pushState is the state of one job's pushes at the gate.
 type pushState struct {
 	job     string
-	gate    life // the gate process that owns the job
+	gate    life // the node and incarnation of the gate process that owns the job
 	level   backpressure.Level
 	held    int       // windows that are held
 	falling bool      // the level fell, and held windows must be pushed

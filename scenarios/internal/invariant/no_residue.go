@@ -31,7 +31,8 @@ type noResidue struct {
 	hasTwins  bool       // some worker was displaced by another process with the same name
 }
 
-// keptKey identifies what a node keeps: a job, or an attempt on a worker.
+// keptKey identifies what a node keeps: a job, or an attempt on a worker. A life is one incarnation of a node, from
+// boot to crash.
 type keptKey struct {
 	life
 	what string

@@ -129,7 +129,7 @@ func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration
 	}
 	plan, known := c.audit.plan(f.Stream)
 	first := c.firstOf(f.Stream)
-	if !first.accepted || !known || plan.Closed {
+	if !first.accepted || !known || plan.Closed { // A closed plan has looping users instead of a rate.
 		return nil // the plan of the whole shard is unknown
 	}
 	left := func(elapsed time.Duration) float64 {
@@ -137,6 +137,7 @@ func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration
 	}
 	lower := left(drifted(at-first.at)+c.audit.Model.ClockSpread()) - roundAllowed
 	upper := left((s.at-first.at)*20/21) + roundAllowed
+	// MayLoseTime says that faults may have hidden from all nodes for how long the job's load has run.
 	if planned := float64(f.Planned); planned < lower || planned > upper && !c.audit.Model.MayLoseTime(f.Stream.Job) {
 		return fmt.Errorf("%v accepted %d arrivals %v after its shard began and %v after it was opened, "+
 			"but the shard's plan has %d in %v", f.Stream, f.Planned, at-first.at, at-s.at, first.planned,

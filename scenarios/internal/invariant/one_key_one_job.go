@@ -57,7 +57,7 @@ func (c *oneKeyOneJob) Observe(o check.Observation) error {
 func (c *oneKeyOneJob) accept(f fact.Accepted, at time.Duration) error {
 	named := c.keys.get(f.Key)
 	before := *named
-	if f.Known {
+	if f.Known { // a repeated submission
 		if before.job != f.Job {
 			return fmt.Errorf("key %s was recognised as job %s, it names job %q", f.Key, f.Job, before.job)
 		}

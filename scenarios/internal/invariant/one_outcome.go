@@ -21,9 +21,10 @@ import (
 // decided. A worker that no fault affects starts no requests later than two heartbeats after the cancel was accepted.
 type oneOutcome struct {
 	timing
-	audit        *Audit
-	jobs         orderedMap[string, outcome]
-	leaving      orderedMap[life, bool]         // gates whose shutdown was requested
+	audit *Audit
+	jobs  orderedMap[string, outcome]
+	// Gates whose shutdown was requested; a life is one incarnation of a node.
+	leaving      orderedMap[life, bool]
 	finalApplied orderedMap[stats.Stream, bool] // attempts whose final entry was applied
 }
 
@@ -99,7 +100,7 @@ func (c *oneOutcome) Observe(o check.Observation) error {
 		c.job(f.Job).extended = true
 	case fact.StopReached:
 		return c.stop(f, o)
-	case *released:
+	case *released: // a worker starts requests
 		return c.release(f, o)
 	default:
 		return errIgnored
@@ -123,8 +124,8 @@ func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
 // overdue reports whether a job's deadline has passed while its gate could not end the job. The managers then end it.
 func (c *oneOutcome) overdue(j *outcome, at time.Duration) bool {
 	passed := at - cmp.Or(j.began, j.since.at)
-	gates := c.taken(j.since, j.gate.node, at) // without the gate's delays
-	return passed >= j.deadline*20/21 && (gates < drifted(j.deadline) || c.audit.Shape.Durable())
+	passedAtGate := c.taken(j.since, j.gate.node, at) // without the gate's delays
+	return passed >= j.deadline*20/21 && (passedAtGate < drifted(j.deadline) || c.audit.Shape.Durable())
 }
 
 // lose records an attempt that is closed before its final entry was applied.
@@ -146,6 +147,7 @@ func (c *oneOutcome) job(id string) *outcome {
 func (c *oneOutcome) move(f fact.State) error {
 	j := c.job(f.Job)
 	j.state = f.To
+	// With audit.Unattended, the gate itself cancels jobs that no client follows.
 	switch {
 	case j.cancelled && f.To.Terminal() && f.To != protocol.JobCancelled:
 		return fmt.Errorf("job %s became %v after its cancel was accepted", f.Job, f.To)

@@ -46,7 +46,7 @@ func (c *pushLog) Observe(o check.Observation) error {
 	session := func(job string) sessionKey { return sessionKey{life{o.Node, o.Incarnation}, job} }
 	switch f := o.Event.(type) {
 	case fact.Accepted:
-		if !f.Known {
+		if !f.Known { // not a repeated submission
 			c.job(f.Job).change(startLog{})
 		}
 	case fact.Pushed:
@@ -104,7 +104,7 @@ func (j *logHistory) follow(key sessionKey, after uint64) {
 // leave ends a session's open read. A read without a response has no effect.
 func (j *logHistory) leave(key sessionKey) {
 	if r := j.next.get(key); r.op != nil {
-		r.op.Refuse()
+		r.op.Refuse() // leaves the operation out of the check
 		r.op = nil
 	}
 }

@@ -59,6 +59,8 @@ func TestOverTCPTheLevelMayChangeBetweenAPushAndItsFact(t *testing.T) {
 	}
 }
 
+// expects announces that a client will resume a job after a given push, and follows records that it does so. by(node,
+// time, facts...) is a history in which a node records facts.
 func TestClientOrderKeepsTwoClientsOfAJobApart(t *testing.T) {
 	expects := func(node string, after uint64) history {
 		return history{func(a *Audit, _ func(check.Observation)) {

@@ -57,6 +57,7 @@ func adoptedAttempts(m *protocol.Adopt) iter.Seq2[stats.Stream, protocol.Adopted
 func (c *sameDeadline) gate(l life) *gateTimes {
 	g := c.gates.get(l)
 	if g.node == nil {
+		// FinerSteps means that tasks may also switch within package rpc.
 		g.node, g.finerSteps, g.datacenters = c.audit.World.Node(l.node), c.audit.FinerSteps, map[string]string{}
 	}
 	return g
@@ -115,8 +116,8 @@ func (c *sameDeadline) checkManager(e sim.Exchange, f *frame) error {
 	return nil
 }
 
-// isTimedRequest reports whether a frame is a request with a relative time. A preloaded request lacks parts of its
-// body, and cannot be decoded.
+// isTimedRequest reports whether a frame is a request with a relative time. A preloaded request lacks the parts of its
+// body that rpc.Node.Preload has sent ahead, and cannot be decoded.
 func isTimedRequest(f *frame) bool {
 	switch string(f.method) {
 	case protocol.MethodDispatch, protocol.MethodAdopt, protocol.MethodExtend, protocol.MethodRun,

@@ -65,7 +65,7 @@ func (c *sameResult) End() error {
 // the target (released).
 func (c *sameResult) checkResult(w *witness) error {
 	var planned, sent, windowed uint64
-	books := w.session.Books()
+	books := w.session.Books() // the totals of all that the client has received
 	for _, workflow := range w.changedWorkflows() {
 		var released, skipped uint64
 		for _, attempt := range c.audit.Truth.ofJob(w.session.Job()) {
@@ -88,9 +88,9 @@ func (c *sameResult) checkResult(w *witness) error {
 		return fmt.Errorf("its client has no result after %d pushes, the last with the state %v", books.Pushes,
 			books.Status.State)
 	}
-	balance := r.Books
+	balance := r.Books // the reconciliation of the planned, sent and counted requests
 	switch {
-	case c.audit.LateChange:
+	case c.audit.LateChange: // A change of the load has coincided with an outage or a cancellation.
 		planned, balance.Sum.Excess = sent, 0
 	case r.State == protocol.JobCancelled:
 		planned = min(planned, sent)

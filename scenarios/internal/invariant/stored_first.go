@@ -17,8 +17,8 @@ import (
 // event that it reports.
 type storedFirst struct {
 	audit   *Audit
-	unsaved orderedMap[keptKey, unsavedDecisions]
-	stored  map[decision]bool // false while it is only in the memory of a gate
+	unsaved orderedMap[keptKey, unsavedDecisions] // by gate process and job
+	stored  map[decision]bool                     // false while it is only in the memory of a gate
 }
 
 // decision is something that a gate has decided about a job, or about one of its streams.
@@ -56,9 +56,9 @@ func (c *storedFirst) Observe(o check.Observation) error {
 	}
 	c.observeGate(by, o)
 	switch f := o.Event.(type) {
-	case fact.Followed:
+	case fact.Followed: // A client has opened a session for the job.
 		return c.learn(o.Node, ofJob("the acceptance", f.Job, 0))
-	case fact.PushIn:
+	case fact.PushIn: // A push has reached a client.
 		return c.learn(o.Node, ofJob("a push", f.Job, f.Number))
 	case fact.LoadAccepted:
 		return c.learn(o.Node, decision{"the opening", f.Stream, 0})
@@ -92,10 +92,10 @@ func (c *storedFirst) observeGate(by life, o check.Observation) {
 		c.decide(by, decision{"an entry", f.Stream, f.N})
 	case fact.CancelTaken:
 		c.decide(by, ofJob("the cancellation", f.Job, 0))
-	case fact.Stored:
+	case fact.Stored: // The gate begins to write a checkpoint.
 		u := c.unsaved.get(keptKey{by, f.Job})
 		u.writing, u.commits = len(u.all), c.audit.Model.Checkpoints(f.Job)
-	case fact.Saved:
+	case fact.Saved: // The checkpoint is durable.
 		c.save(c.unsaved.get(keptKey{by, f.Job}))
 	case fact.Restored: // an earlier gate's last write may have been stored without a confirmation
 		for _, u := range c.unsaved.order {

@@ -34,6 +34,7 @@ func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
 
 func TestACheckpointIsWrittenOnlyIfTheLedgerHasConfirmedIt(t *testing.T) {
 	c := storedFirst{audit: NewAudit(nil), stored: map[decision]bool{}}
+	// A keptKey identifies a job in one life of a node.
 	unsaved := c.unsaved.get(keptKey{life{}, "j1"})
 	c.observeGate(life{}, check.Observation{Event: fact.Stored{Job: "j1"}})
 	require.False(t, c.lacksCommit(unsaved), "nothing has changed")

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// Each case is a history of facts, and a part of the error that the invariant must return, or "" if it must hold.
+// Each case is a history of facts, and a part of the error that the invariant must return, or "" if it must hold. The
+// helper by(node, time, facts...) returns a history in which that node records the facts at that time.
 func TestJobsAreWhatTheirClientsSubmitted(t *testing.T) {
 	spec := protocol.JobSpec{
 		Priority: 3, Datacenters: []string{"dc-a"}, Deadline: 20 * time.Second, ResultWait: 5 * time.Second,

@@ -62,7 +62,7 @@ func (t *Tap) Sent(r *Request) *Request {
 	r.Worker, r.Received = t.worker, t.audit.World.Now()
 	t.change(r.Stream, func(e *Executed) {
 		e.Requests = append(e.Requests, r)
-		if !r.IsFirst {
+		if !r.IsFirst { // the first request of an iteration was counted by Released
 			e.Counts.Started++
 		}
 	})
@@ -127,5 +127,5 @@ func (t *Tap) Configured(c *worker.Config) {
 	t.audit.recordWorker(c)
 }
 
-// Taken implements load.NumberTap.
+// Taken implements load.NumberTap. It records the number of an arrival that is due.
 func (t *Tap) Taken(s stats.Stream, number uint64) { t.audit.Model.Taken(s, number) }

@@ -50,6 +50,7 @@ func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
 	l := &targetLog{file: file, attempts: a.Truth.ofJob(job), warmUps: map[string]time.Duration{}}
 	for _, w := range a.allWitnesses() { // a witness observes a client's session
 		if w.session.Job() == job {
+			// Books is the client's record of what it has received about the job.
 			l.workflows, l.isCompleted = w.changedWorkflows(), w.session.Books().Status.State == protocol.JobCompleted
 		}
 	}
@@ -164,7 +165,8 @@ func (l *targetLog) ofResponses(t generate.Threshold, requests []*Request) bound
 		// request, and about a window after the response.
 		own := r.Takes
 		seen := r.Takes + min(r.Late, l.file.MaxDelay) + min(r.Unread, l.file.Window+100*time.Millisecond)
-		if r.Late <= l.file.MaxDelay && t.Step == "" && t.Team == "" { // The time of a step counts from its send.
+		// The time of a step counts from its send. t.Team selects steps by the value of their tag "team".
+		if r.Late <= l.file.MaxDelay && t.Step == "" && t.Team == "" {
 			own += r.Late
 		}
 		shortest, longest = append(shortest, own.Seconds()*1000), append(longest, seen.Seconds()*1000)
@@ -246,7 +248,8 @@ func (l *targetLog) span(t generate.Threshold, tail bool) (longest bounds) {
 		}
 		ends[w.Name], longest = end, bounds{max(longest.low, end.low), max(longest.high, end.high)}
 	}
-	// The workflow "twin" may begin without load, which does not count if it is the only one.
+	// The workflow "twin" may begin with a stage without load, of the length TwinWaits. That stage does not count if
+	// "twin" is the only workflow.
 	if len(covered) == 1 && covered[0].Name == "twin" {
 		idle := max(l.file.TwinWaits-l.warmUp(&covered[0]), 0).Seconds()
 		return bounds{max(longest.low-idle, 0), longest.high - idle}
@@ -305,12 +308,12 @@ func (l *targetLog) loadOf(w *protocol.WorkflowSpec, part load.Plan, dc string) 
 	unnoticed := max(2*time.Second, w.Plan.Pause+w.Plan.Spread.Width+steps[len(steps)-1].Pause)
 	warmUp := l.warmUp(w)
 	switch {
-	case part.Uncounted():
+	case part.Uncounted(): // users without a number of iterations
 		planned = userSeconds(part, warmUp, part.Duration)
 	case part.Closed:
 		planned = float64(part.Arrivals())
 	default:
-		planned = float64(part.Rest(warmUp))
+		planned = float64(part.Rest(warmUp)) // the arrivals that are due after the warm-up
 	}
 	for _, e := range l.attempts {
 		if e.Stream.Workflow != w.Name || e.Stream.Datacenter != dc {

@@ -28,7 +28,7 @@ func (c *terminalIsTerminal) Name() string { return "terminal is terminal" }
 func (c *terminalIsTerminal) Observe(o check.Observation) error {
 	switch f := o.Event.(type) {
 	case fact.Accepted:
-		if !f.Known {
+		if !f.Known { // Known marks a repeated submission.
 			c.jobs.get(f.Job).state = protocol.JobSubmitted
 		}
 	case fact.State:
@@ -42,7 +42,7 @@ func (c *terminalIsTerminal) Observe(o check.Observation) error {
 			return fmt.Errorf("result of job %s has revision %d after %d", f.Job, f.Revision, j.revision)
 		}
 		j.revision = f.Revision
-	case fact.Learned:
+	case fact.Learned: // a client has received a revision of the job's result
 		if j := c.jobs.get(f.Job); f.State != j.state || f.Revision > j.revision {
 			return fmt.Errorf("%s learnt that job %s is %v by revision %d, the gate said %v and has made %d",
 				o.Node, f.Job, f.State, f.Revision, j.state, j.revision)

@@ -49,12 +49,12 @@ func slept(seconds float64) action {
 
 // checkTimed checks an invariant in a World in which nodes perform the given actions in order. It returns the
 // invariant's error message, or "". Invariants about durations, tasks and causes need a World.
-func checkTimed(t *testing.T, make func(*Audit) check.Invariant, moments ...action) string {
+func checkTimed(t *testing.T, newInvariant func(*Audit) check.Invariant, moments ...action) string {
 	t.Helper()
 	outcome := check.Execute(check.Settings{Name: "play"}, func(r *check.Run) {
 		s := NewAudit(r)
-		s.World = r.World(sim.Config{Stalls: sim.Quiet()})
-		r.Hold(standalone{make(s)})
+		s.World = r.World(sim.Config{Stalls: sim.Quiet()}) // Quiet: no task is ever delayed
+		r.Hold(standalone{newInvariant(s)})
 		envs := map[string]core.Env{}
 		for _, name := range []string{topo.Gate, "m-a", "w-a1", "c1"} {
 			s.World.AddNode(name, func(env core.Env) {
@@ -90,8 +90,8 @@ type timedTests []struct {
 	broken  string // text that the invariant's error must contain; empty if the invariant must hold
 }
 
-func (all timedTests) test(t *testing.T, make func(*Audit) check.Invariant) {
+func (all timedTests) test(t *testing.T, newInvariant func(*Audit) check.Invariant) {
 	for _, c := range all {
-		t.Run(c.name, func(t *testing.T) { requireViolation(t, c.broken, checkTimed(t, make, c.moments...)) })
+		t.Run(c.name, func(t *testing.T) { requireViolation(t, c.broken, checkTimed(t, newInvariant, c.moments...)) })
 	}
 }

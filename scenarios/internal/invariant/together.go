@@ -22,7 +22,7 @@ type together struct {
 // groupKey identifies the workflows of a job that have the same dependencies, and so start together. It includes the
 // gate's incarnation, because a gate that restarts before it has stored their start starts them again.
 type groupKey struct {
-	gate       life
+	gate       life   // one incarnation of the gate, from boot to crash
 	job, after string // after has the names of the dependencies, joined by newlines
 }
 

@@ -19,6 +19,7 @@ func TestWorkflowsStartTogetherUnlessTheyWaitForOthers(t *testing.T) {
 		return fact.Opened{Stream: stats.Stream{Job: "j1", Workflow: workflow, Attempt: attempt}}
 	}
 	after := fact.DependsOn{Job: "j1", Workflow: "c", On: "a"}
+	// A case has a name, the facts that a node records at times in seconds, and a part of the expected error, or "".
 	timedTests{
 		{"together", []action{at(1, "g1", opens("a", 1), opens("b", 1))}, ""},
 		{"one waits for another", []action{at(1, "g1", after, opens("a", 1)), at(3, "g1", opens("c", 1))}, ""},

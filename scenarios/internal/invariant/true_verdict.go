@@ -93,6 +93,8 @@ func (a *Audit) tookRareBranches() bool {
 // checkWarmUps requires that a dependent workflow gets the part of the job's warm-up that remains when it starts.
 func (x *exit) checkWarmUps(seen *targetLog) error {
 	for _, r := range seen.requests {
+		// Late is the worker's delay before it has sent the request. Waits and MayLose say that the run's faults excuse
+		// a late start of load, and lost load or measurements.
 		left := max(x.file.WarmUp-(r.Received-r.Late-r.Planned-seen.first), 0)
 		if has := seen.warmUps[r.Stream.Workflow]; (has-left).Abs() > time.Second && !x.Waits && !x.MayLose {
 			return fmt.Errorf("%v leaves out %v, and %v of the warm-up were left at its start", r.Stream, has, left)
@@ -251,6 +253,8 @@ func (x *exit) checkPauses(seen *targetLog) error {
 func (x *exit) checkCompared(seen *targetLog) error {
 	var slowest time.Duration
 	for _, r := range seen.measured(generate.Threshold{}) {
+		// Takes is the target's time. Late and Unread are the worker's delays before the request and after the
+		// response.
 		slowest = max(slowest, r.Late+r.Takes+r.Unread)
 	}
 	for _, line := range compare.Of(x.document, x.document).Lines {

@@ -34,7 +34,9 @@ func (a *Audit) Witness(c *client.Client, session *client.Session, spec protocol
 		w.take(windows)
 	}
 	_, err := session.Subscribe("witness", callbacks)
-	if err != nil && a.FinerSteps { // The client may have been stopped since Follow has started the session's task.
+	// With FinerSteps, tasks also switch within package rpc, so the client may have been stopped since Follow has
+	// started the session's task.
+	if err != nil && a.FinerSteps {
 		if _, ended := session.Wait(context.Background()); errors.Is(ended, client.ErrStopped) {
 			return
 		}
@@ -83,7 +85,7 @@ func (a *Audit) allWitnesses() []*witness {
 // checks those changes against the clients' requests.
 func (w *witness) changedWorkflows() []protocol.WorkflowSpec {
 	all := slices.Clone(w.spec.Workflows)
-	for _, made := range w.session.Books().Status.Changes {
+	for _, made := range w.session.Books().Status.Changes { // Books has the content of all pushes so far
 		plan := &all[slices.IndexFunc(all, func(w protocol.WorkflowSpec) bool { return w.Name == made.Workflow })].Plan
 		plan.Changes = append(slices.Clip(plan.Changes), made.Change)
 	}

@@ -60,7 +60,7 @@ func TestCancelledJobEndsAndItsLoadStops(t *testing.T) {
 		return at(seconds, "g1", became(protocol.JobRunning, protocol.JobCancelled))
 	}
 	sends := func(seconds float64) action {
-		return at(seconds, "w-a1", &released{stream: aStream, n: 1})
+		return at(seconds, "w-a1", &released{stream: aStream, n: 1}) // The worker's engine starts one request.
 	}
 	timedTests{
 		{"in time", []action{runs, cancel, sends(4), ends(12), slept(60)}, ""},
@@ -90,6 +90,7 @@ func TestDependenciesComeFirst(t *testing.T) {
 	opened := by("g1", 0, fact.Opened{Stream: aStream})
 	first := moved("first", dispatched, running, completed)
 	other := moved("other", dispatched, pending, dispatched, running, completed)
+	// The context of a job has the values that completed workflows have provided. Each change gives it a new version.
 	version := func(version, digest uint64) fact.ContextMade {
 		return fact.ContextMade{Job: "j1", Workflow: "first", Version: version, Digest: digest}
 	}

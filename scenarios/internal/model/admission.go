@@ -36,6 +36,7 @@ func (m *Model) mayUse(c *call, j *job, needed gate.Sharing) bool {
 	return m.mayAccess(c, j.submitted.by.name, j.submitted.rights.Group, needed)
 }
 
+// mayAccess is like mayUse, for a job of the given owner and team. Operators (Rights.All) may use every job.
 func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool {
 	return !m.shape.Certificates || c.by.name == owner || m.gate.SharedJobs >= needed || c.rights.All ||
 		m.gate.Policy != nil && c.rights.Group == team
@@ -46,6 +47,8 @@ func (j *job) checkAccess() (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
 		if may := j.model.mayUse(c, j, needed); !c.moved && !j.submitted.moved &&
 			(succeeded && !may || refused && may) {
+			// endedIn is the simulator's step in which the call ended. blame attributes the error to that step, and
+			// earliest keeps the error with the earlier step.
 			err = earliest(err, c.endedIn.blame(fmt.Errorf(
 				"it belongs to %s of %q, and the %s by %s of %q at +%v has the error %s",
 				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began,
@@ -78,12 +81,14 @@ func (m *Model) checkSubmissions() (first error) {
 		}
 		if err := s.endedIn.blame(m.checkSubmission(s)); err != nil {
 			where := fmt.Sprintf("the submission of %q by %s at +%v", s.key, s.by.name, s.began)
-			first = earliest(first, in(where, err))
+			first = earliest(first, in(where, err)) // in prefixes the error with where.
 		}
 	}
 	return first
 }
 
+// checkSubmission judges the response to one submission. reaction is the longest time that a cluster without faults
+// takes to respond. faults.took and faults.before measure time without the delays of nodes.
 func (m *Model) checkSubmission(s *submission) error {
 	var earlier []*submission // other submissions with the same key
 	for _, other := range m.submissions {

@@ -35,7 +35,7 @@ func (j *job) checkArithmetic() error {
 func checkSchedule(p *load.Plan) error {
 	total, rounded := p.Arrivals(), float64(len(p.Changes)+len(p.Shares))+1e-3
 	switch {
-	case p.Closed:
+	case p.Closed: // a closed model: users in place of a rate
 		return equal("the number of its iterations", total, usersOf(p)*uint64(p.Iterations))
 	case p.Seed != 0 && len(p.Changes) > 0:
 		return nil

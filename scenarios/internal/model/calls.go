@@ -16,7 +16,7 @@ import (
 // user is a client's process.
 type user struct {
 	name       string
-	unattended time.Duration // as in client.Config
+	unattended time.Duration // how long the client's jobs may run while nobody follows them; see client.Config
 }
 
 // RecordClient records the node and the configuration of a client.
@@ -36,18 +36,18 @@ type call struct {
 
 var errOpen = errors.New("no response yet")
 
-// do makes a call by running f, and stores its details in of and its response in response. record adds the call to the
-// model, and is called under the lock.
-func do[T any](m *Model, c *client.Client, of *call, response *T, record func(), f func() (T, error)) (T, error) {
+// do makes a call by running f, and stores its details in made and its response in response. record adds the call to
+// the model, and is called under the lock.
+func do[T any](m *Model, c *client.Client, made *call, response *T, record func(), f func() (T, error)) (T, error) {
 	m.locked(func() {
 		by := cmp.Or(m.clients[c], &user{})
-		*of = call{by: by, rights: m.rightsOf(by.name), began: m.faults.now(), ended: never, err: errOpen}
+		*made = call{by: by, rights: m.rightsOf(by.name), began: m.faults.now(), ended: never, err: errOpen}
 		record()
 	})
 	out, err := f()
 	m.locked(func() {
-		*response, of.err, of.ended, of.endedIn = out, err, m.faults.now(), m.here(of.by.name)
-		of.moved = m.rightsOf(of.by.name).Group != of.rights.Group
+		*response, made.err, made.ended, made.endedIn = out, err, m.faults.now(), m.here(made.by.name)
+		made.moved = m.rightsOf(made.by.name).Group != made.rights.Group
 	})
 	return out, err
 }
@@ -142,7 +142,7 @@ func (m *Model) Change(ctx context.Context, c *client.Client, request protocol.C
 		func() (protocol.Changed, error) { return c.Change(ctx, request) })
 }
 
-// MayChange reports whether a job's plans may differ from those that were submitted.
+// MayChange reports whether a job's plans may differ from the submitted plans.
 func (m *Model) MayChange(job string) (may bool) {
 	m.locked(func() { may = len(m.job(job).changes) > 0 })
 	return may

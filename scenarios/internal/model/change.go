@@ -41,6 +41,7 @@ func (j *job) mayBeLate() bool {
 func (j *job) checkChanges() error {
 	for _, c := range j.changes {
 		if err := j.checkChange(c); err != nil {
+			// blame attributes the error to the event in which the call has ended.
 			return in(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), c.endedIn.blame(err))
 		}
 	}
@@ -89,7 +90,8 @@ func (j *job) targets(request *protocol.Change) (all []*protocol.WorkflowSpec) {
 }
 
 // checkChange checks the gate's response to one request: the workflows that it changes, when the change takes effect,
-// and that the new rate is within the team's budget.
+// and that the new rate is within the team's budget. faults.before goes back by a duration, not counting the delays of
+// nodes.
 func (j *job) checkChange(c *change) error {
 	if c.err != nil {
 		return j.checkRefusedChange(c)

@@ -25,7 +25,7 @@ func (j *job) cancelledBefore(at time.Duration) *cancellation {
 
 // checkEnding checks how a job has ended.
 func (j *job) checkEnding() error {
-	end := j.end()
+	end := j.end() // the first terminal status that a client has received, with its time
 	if end.value == nil {
 		return nil
 	}
@@ -48,7 +48,8 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 		return nil
 	}
 	ran := end.Elapsed - end.Waited
-	if j.faults.gateSetBack && len(j.attempts) > 0 { // The elapsed time may lack the time without a gate.
+	// A gate's clock has lost time, so the elapsed time may lack the time without a gate.
+	if j.faults.gateSetBack && len(j.attempts) > 0 {
 		ran = max(ran, j.end().at-j.attempts[0].began)
 	}
 	for _, r := range j.results() {
@@ -65,6 +66,7 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 	if end.State != protocol.JobTimeout || ran != 0 {
 		return nil
 	}
+	// The argument selects the limit: true if the job waits for missing nodes, false if it waits for other jobs.
 	wait := j.maxWait(false)
 	if !j.faults.isCalm() || j.mayWaitForNodes() {
 		wait = min(wait, j.maxWait(true))
@@ -75,6 +77,7 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 // checkDelivered requires that a job which has sent all its load completes, and counts all of that load. Outages of the
 // gate must not prevent that, however long or frequent: their time does not count toward the job's time limits.
 func (j *job) checkDelivered(end *protocol.JobStatus) error {
+	// gateAway means that the only faults are outages of the ledger, or crashes of a gate that has a ledger.
 	if j.faults.kind != gateAway || len(j.cancels) > 0 || len(j.spec.Datacenters) == 0 {
 		return nil
 	}
@@ -83,6 +86,7 @@ func (j *job) checkDelivered(end *protocol.JobStatus) error {
 			cores := uint32(0)
 			for _, a := range j.of(w.Name, datacenter) {
 				if a.err == nil && a.ended != never {
+					// The width of a share is its number of cores.
 					cores += a.Plan.Shares[len(a.Plan.Shares)-1].Width
 				}
 			}
@@ -125,6 +129,7 @@ func (j *job) checkCalmEnding(end *protocol.JobStatus) error {
 	}
 	for _, r := range j.results() {
 		exact := end.State == protocol.JobCompleted
+		// Books compares the planned arrivals with the counted arrivals. It is balanced if all are accounted for.
 		if exact && !r.value.Books.Balanced() || r.value.Conflicts > 0 || r.value.Duplicates > 0 {
 			return fmt.Errorf("nothing went wrong, and it has %d duplicates, %d conflicts and the sum %+v",
 				r.value.Duplicates, r.value.Conflicts, r.value.Books.Sum)
@@ -152,6 +157,8 @@ func (j *job) outcome(w *protocol.WorkflowSpec, end *protocol.JobStatus) protoco
 	failed := 0
 	for _, datacenter := range datacenters {
 		attempts := j.of(w.Name, datacenter)
+		// reaction is the longest time that a cluster without faults takes to pass something on through all roles. An
+		// attempt is reliable if its engine sends everything that is due, unless it returns an error.
 		if !sure || j.resultWait() < w.Target.Timeout+2*reaction ||
 			slices.ContainsFunc(attempts, func(a *attempt) bool { return !a.reliable }) {
 			return protocol.WorkflowUnknown

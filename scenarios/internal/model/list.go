@@ -36,6 +36,7 @@ func (m *Model) checkLists() error {
 	for _, l := range m.lists {
 		if l.err == nil && !l.moved {
 			if err := cmp.Or(m.checkList(l), m.checkListedAll(l)); err != nil {
+				// blame attributes the error to the node and the step at which the call ended.
 				return in(fmt.Sprintf("the list that %s asked for at +%v", l.by.name, l.began), l.endedIn.blame(err))
 			}
 		}
@@ -66,7 +67,9 @@ func (m *Model) checkList(l *listing) error {
 	return nil
 }
 
-// checkListed compares the job's entry in a list with what the model knows of the job.
+// checkListed compares the job's entry in a list with what the model knows of the job. listed.Place is the job's
+// position in the queue. reaction is the longest time that a cluster without faults takes to pass something through all
+// roles.
 func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 	if !j.submitted.moved && !j.model.mayUse(&l.call, j, gate.ShareLook) {
 		return fmt.Errorf("it belongs to %s", j.submitted.by.name)

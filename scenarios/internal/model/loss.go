@@ -15,6 +15,10 @@ import (
 )
 
 // checkLosses checks what results say about attempts whose workers were lost.
+//
+// In this file, blame attributes an error to the trace event at which the report should point. The constant reaction is
+// the longest time that a cluster without faults takes to pass something on through all roles. A result's Books are its
+// totals, with one of their Lines for each shard. A Closed plan has a closed model: users instead of arrivals.
 func (j *job) checkLosses() error {
 	for _, r := range j.results() {
 		for i := range r.value.Lost {
@@ -33,7 +37,9 @@ func (j *job) checkLosses() error {
 }
 
 // checkLoss compares the report of one lost attempt with what has happened to it. l.Next is the worker of its
-// successor, and l.AtMost bounds the number of its requests with an unknown outcome.
+// successor, and l.AtMost bounds the number of its requests with an unknown outcome. l.Applied is what the gate has
+// counted. If l.Answered is set, the worker has reported after the close, and l.Refused is what it ran beyond
+// l.Applied.
 func (j *job) checkLoss(l *protocol.LostStream) error {
 	if l.At == 0 || l.Why == "" && j.model.running[l.Stream] != nil {
 		return fmt.Errorf("it must say when and why, and has the time %v and the reason %q", l.At, l.Why)

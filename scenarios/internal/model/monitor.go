@@ -33,6 +33,7 @@ func (m *Model) Monitor(node string, r interface{ Run() error }) {
 	if m.faults.now() > registered || len(m.faults.joined) == m.shape.Datacenters {
 		err = cmp.Or(err, unregistered)
 	}
+	// Keep the first error, attributed to the node's present step. The function in prefixes an error with its place.
 	m.locked(func() { m.broken = cmp.Or(m.broken, m.here(node).blame(in("what "+node+" shows", err))) })
 }
 
@@ -57,6 +58,7 @@ func (m *Model) monitorJobs(g *gate.Gate, node string) error {
 		var err error
 		m.locked(func() {
 			j := m.job(id)
+			// A told is a received value with the time and the step of its arrival.
 			j.reports = append(j.reports, told[*protocol.JobStatus]{&report.Status, m.faults.now(), m.here(node)})
 			err = cmp.Or(atMost("it", report.Status.Totals, totals), atMost("it", totals, sum(j.attempts).Counts))
 		})
@@ -83,7 +85,7 @@ func (m *Model) monitorDatacenters(g *gate.Gate) error {
 }
 
 // monitorRequests requires that a worker counts all requests of its attempts that ended a while ago, and no more than
-// all that it has sent.
+// all that it has sent. reaction is the longest time that the cluster takes to pass something on through all roles.
 func (m *Model) monitorRequests(counters []role.Counter, node string) error {
 	var certain, possible stats.Counts
 	m.locked(func() {

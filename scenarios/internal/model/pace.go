@@ -48,6 +48,7 @@ func (j *job) checkStarts() error {
 			continue
 		}
 		began = min(began, ended)
+		// before returns the latest time that is at least this long before began, not counting the delays of nodes.
 		if from := j.faults.before(began, queuePoll+2*reaction); from > ready && j.fitsBeside(from, began) {
 			err := fmt.Errorf("workflow %s could start at +%v, and had not at +%v", w.Name, from, began)
 			if attempts := j.of(w.Name, ""); len(attempts) > 0 {
@@ -181,6 +182,7 @@ func (j *job) checkEnds(end *protocol.JobStatus) error {
 			due = min(max(c.ended, stopped), c.ended+j.gate.CancelWait)
 		}
 	}
+	// A call's field by is the client that has made it.
 	if limit := j.submitted.by.unattended; limit > 0 && len(j.followers) == 0 {
 		due = min(due, j.submitted.ended+limit+time.Second+worker.DefaultConfig().Drain)
 	}

@@ -26,7 +26,7 @@ func (j *job) checkMessage(r *protocol.JobResult) error {
 		w := &r.Workflows[i]
 		var wanted []string
 		for _, d := range w.Datacenters {
-			if d.Whole && d.State != protocol.EndCompleted {
+			if d.Whole && d.State != protocol.EndCompleted { // Whole: all its data has arrived
 				wanted = append(wanted, d.Datacenter, d.Error)
 			}
 		}

@@ -204,6 +204,7 @@ func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 			first = earliest(first, a.beganIn.blame(err))
 		}
 		complete = complete && a.err == nil && a.ended != never
+		// Ahead counts the arrivals that earlier attempts may have sent beyond the plan.
 		if a.Ahead > 0 || j.mayBeLate() {
 			continue // the attempt's arrival numbers are shifted, or its worker was delayed
 		}

@@ -15,7 +15,8 @@ import (
 
 // checkResults compares every result that a client has received, of a job or of its workflows, with what the engines
 // have really sent. The helper seen reduces counts to those that an engine records. A job is observed if the model sees
-// all its load, and a run is calm if it has no faults.
+// all its load, and a run is calm if it has no faults. blame attributes an error to the event in which a value has
+// arrived. The Books of a result compare the planned arrivals with what was counted (Applied).
 func (j *job) checkResults() (first error) {
 	for _, r := range j.results() {
 		if err := j.checkResult(r.value); err != nil {
@@ -271,7 +272,8 @@ func checkSession(f *follower) error {
 	return nil
 }
 
-// checkWindows requires that a request is counted in the window of the time in which it ended.
+// checkWindows requires that a request is counted in the window of the time in which it ended. reaction is the longest
+// time that a cluster without faults takes to pass something on.
 func (j *job) checkWindows(f *follower) error {
 	if !j.faults.isCalm() {
 		return nil
@@ -308,6 +310,7 @@ func (m *Model) CheckSoFar(session *client.Session) {
 		equal("what it plans", r.Planned, status.Planned), equal("its duration", r.Elapsed, status.Elapsed),
 		equal("what is unknown", r.Books.Sum.Unknown, status.Planned-min(status.Planned, status.Totals.Planned())),
 		equal("the number of workflows", len(r.Workflows), len(status.Workflows)),
+		// The Books are balanced only if each planned arrival is accounted for.
 		equal("whether it is balanced", r.Books.Balanced(), false), equal("its message", r.Message, status.Message),
 		sameCauses(r.Causes, status.Causes), equal("its requests", r.InRequests().Counts, requests))
 	if len(books.Gaps) == 0 && len(books.Windows()) < 200 { // the session merges its first windows into a sum

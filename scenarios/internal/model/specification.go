@@ -112,7 +112,7 @@ func plannedRequests(w *protocol.WorkflowSpec, arrivals uint64) (n uint64) {
 		return arrivals
 	}
 	for _, step := range stepsOf(&w.Target) {
-		if step.Once && w.Plan.Closed {
+		if step.Once && w.Plan.Closed { // in a closed model, each user takes such a step only once
 			n += usersOf(&w.Plan)
 		} else {
 			n += arrivals
@@ -133,7 +133,7 @@ func usersOf(p *load.Plan) (users uint64) {
 func weightOf(p *load.Plan) float64 {
 	weight := 1.0
 	for _, s := range p.Shares {
-		weight = float64(float64(s.Width) / float64(s.Of) * weight)
+		weight = float64(float64(s.Width) / float64(s.Of) * weight) // a share is the fraction Width/Of
 	}
 	return weight
 }

@@ -20,6 +20,8 @@ func (j *job) checkStatuses() (first error) {
 	for _, s := range slices.AppendSeq(slices.Clone(j.reports), j.statuses) {
 		err := cmp.Or(j.checkStatus(s.value), j.checkClock(s.value, s.at), j.checkCounts(s.value, received))
 		if err != nil {
+			// The function in prefixes an error with its place, and s.in.blame attributes it to the event that brought
+			// s.
 			first = earliest(first, in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.in.blame(err)))
 		}
 	}
@@ -207,6 +209,7 @@ func (j *job) checkFresh(f *follower, s *protocol.JobStatus, until time.Duration
 func (j *job) checkCounted(s *protocol.JobStatus, at time.Duration) error {
 	ended := 0
 	for _, a := range j.attempts {
+		// reaction is the longest time that a healthy cluster takes to pass something on through all roles.
 		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, j.gate.Windows).Size + reaction
 		ended += sort.Search(len(a.arrivals), func(i int) bool {
 			return a.arrivals[i].at >= at || j.faults.took(a.arrivals[i].at, at) <= lag

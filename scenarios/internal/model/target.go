@@ -78,6 +78,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	if m.faults.world != nil { // over TCP the model has no clock: all its times are 0
 		a.began = m.faults.now() - env.Now().Sub(given.Start)
 	}
+	// equal returns an error, which names the setting, if the two values differ.
 	a.last, a.limits = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
 	if given.Drain != 0 || !m.faults.tookRareBranch("worker/no-drain") {
 		a.limits = cmp.Or(a.limits, equal("the time to drain", given.Drain, e.Config.Drain))

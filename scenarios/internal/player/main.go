@@ -67,7 +67,7 @@ func send(m demo.Message) { _ = json.NewEncoder(os.Stdout).Encode(m) }
 func scenarioNamed(id string) (explore.Scenario, error) {
 	for _, s := range scenarios.All() {
 		if s.ID == id {
-			s.DataRaces = detector.Built
+			s.DataRaces = detector.Built // whether this program was built with -race
 			return check.Scenario(s.ID, s.Play), nil
 		}
 	}
@@ -97,7 +97,7 @@ func search(request demo.SearchRequest) error {
 		shrinking.Runs = maxRaceShrinkRuns
 	}
 	file, report := story.Reduce(context.Background(), shrinking, scenario.Body, baseSeed, found)
-	if report.Shrunk == 0 {
+	if report.Shrunk == 0 { // Shrunk is the number of choices before shrinking, or 0 if shrinking has failed.
 		return errors.New(report.Remark)
 	}
 	send(demo.Message{Shrink: &demo.Shrink{Before: before, Left: len(file.Choices), Runs: report.Runs, Done: true}})

@@ -90,7 +90,7 @@ func (c *Cluster) observe(o sim.Observation) {
 		set(attempt, f.Stream.String(), false)
 	case fact.Followed:
 		set(session, f.Job, f.After == 0) // A resumed session may already have had the job's last push.
-	case fact.Learned:
+	case fact.Learned: // A client has received the job's result.
 		set(session, f.Job, false)
 	case fact.Unfollowed:
 		set(session, f.Job, false)

@@ -21,6 +21,8 @@ func Example() {
 	outcome := check.Execute(check.Settings{Name: "store"}, func(r *check.Run) {
 		history := r.NewHistory()
 		var puts []*check.Operation
+		// Hold adds an invariant. Effects is an invariant that never fails: it maps a fact to the operation that has
+		// thereby taken effect.
 		r.Hold(check.Effects(func(o check.Observation) *check.Operation {
 			if f, ok := o.Event.(put); ok {
 				return puts[f.number]

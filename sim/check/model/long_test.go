@@ -67,7 +67,7 @@ func TestRepeatedValuesNeedMemoryInProportionToTheHistory(t *testing.T) {
 	require.Equal(t, check.Ok, check.Linearizable(model.Queue[int](), queue, 0))
 	require.Equal(t, check.Ok, check.Linearizable(model.Register(0), register, 0))
 	runtime.ReadMemStats(&after)
-	require.Less(t, int(after.TotalAlloc-before.TotalAlloc)/(4*pairs), 3000, "bytes an operation")
+	require.Less(t, int(after.TotalAlloc-before.TotalAlloc)/(4*pairs), 3000, "bytes allocated per operation")
 
 	register.Call(1, model.Read{}).Return(2)
 	require.Equal(t, check.Illegal, check.Linearizable(model.Register(0), register, 0))

@@ -58,7 +58,7 @@ func newLock() func(any) any {
 		switch in := input.(type) {
 		case model.Acquire:
 			if owner != "" && owner != in.Owner {
-				return model.Held{}
+				return model.Held{} // another owner has the lock
 			}
 			if owner == "" {
 				owner = in.Owner
@@ -123,7 +123,7 @@ func newLog() func(any) any {
 			return len(records) - 1
 		}
 		rest := records[min(in.From, len(records)):]
-		if in.Most > 0 {
+		if in.Most > 0 { // the maximum number of records
 			rest = rest[:min(in.Most, len(rest))]
 		}
 		return slices.Clone(rest)

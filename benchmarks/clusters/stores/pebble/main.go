@@ -12,6 +12,7 @@ import (
 func main() { records.Main(open) }
 
 func open(sync bool) (records.Store, error) {
+	// records.Segment is a size so small that each call of the program fills several memtables.
 	db, err := pebble.Open(records.Folder, &pebble.Options{MemTableSize: records.Segment})
 	return records.Store{
 		Put: func(n uint64, content []byte) error {

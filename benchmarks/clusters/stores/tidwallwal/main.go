@@ -14,6 +14,6 @@ func open(sync bool) (records.Store, error) {
 	return records.Store{
 		Put:   func(n uint64, content []byte) error { return log.Write(n+1, content) },
 		Get:   func(n uint64) ([]byte, error) { return log.Read(n + 1) },
-		Close: log.Close, Missing: wal.ErrNotFound,
+		Close: log.Close, Missing: wal.ErrNotFound, // Missing is the error for a record that does not exist.
 	}, err
 }

@@ -49,7 +49,7 @@ func (k *CompareCommand) Run(c *commandIO) error {
 		path       string
 		run, other *results.Document
 	}{{k.Before, before, after}, {k.After, after, before}} {
-		// hides: a warm-up may hide a change
+		// hides reports that the run's totals include a warm-up, which can hide any change.
 		if note, hides := compare.Note(of.run, of.other); note != "" {
 			text = export.Code(of.path) + ": " + note + "\n\n" + text
 			if hides {

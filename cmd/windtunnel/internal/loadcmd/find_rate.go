@@ -238,6 +238,7 @@ func (s *search) run(next ratesearch.Decision) error {
 		return nil
 	}
 	took := time.Since(began)
+	// A Taken has the raw observations of a finished step.
 	taken := findrate.Taken{
 		Rate: rate, Length: next.Length, WarmUp: next.WarmUp, Took: took, Criteria: s.thresholds.Conditions,
 		Timeout: s.load.Timeout(), Ending: &end.Ending, Windows: windows, Journey: s.config.Journey,

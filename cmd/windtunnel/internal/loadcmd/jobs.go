@@ -185,16 +185,16 @@ func (k *CancelCommand) Run(c *commandIO) error {
 	}
 	k.findGate()
 	var answer protocol.Cancelling
-	var unknown doubt
+	var effect doubt
 	err := k.withClient(c, func(ctx context.Context, gateClient *client.Client) (err error) {
 		answer, err = gateClient.Cancel(ctx, k.Job, k.Reason)
-		return unknown.note(err)
+		return effect.note(err)
 	})
 	switch {
 	case errors.Is(err, rpc.StandBy):
 		return follow.Unconfirmed(core.Address(k.Gate), k.Job, err)
 	case err != nil:
-		return unknown.explain(err, fmt.Sprintf("The job may still be cancelled: repeat the command, or see "+
+		return effect.explain(err, fmt.Sprintf("The job may still be cancelled: repeat the command, or see "+
 			"`windtunnel status %s`", k.Job))
 	case !answer.Accepted:
 		return exitcode.With(exitcode.Failed, fmt.Errorf("job %s had ended before: %s", k.Job, answer.State))
@@ -240,7 +240,7 @@ func (f *FollowCommand) Run(c *commandIO) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	c.QueueOutput()
+	c.QueueOutput() // from now on, a blocked output does not block the command
 	c.reserveStandardOutput(f.outputs()...)
 	defer f.openScreen(c, f.Job)()
 	closeWeb, err := f.openWeb(c, f.Job)

@@ -34,7 +34,7 @@ func TestACommandWaitsUntilOneOfSeveralGatesLeads(t *testing.T) {
 		"none of the gates at 127.0.0.1:1,")
 	require.ErrorContains(t, remote.GateFailure("127.0.0.1:1", standsBy), "give --gate the addresses of all gates")
 	interrupt()
-	require.ErrorIs(t, flags.awaitLeader(c, nil, request, standsBy), rpc.StandBy, "it is not asked any more")
+	require.ErrorIs(t, flags.awaitLeader(c, nil, request, standsBy), rpc.StandBy, "no retry after an interrupt")
 }
 
 func TestOnlyARequestWithoutEffectIsReportedAsRefused(t *testing.T) {

@@ -77,7 +77,7 @@ func listText(c *commandIO, list protocol.JobList, headlines []*results.Headline
 			state, verdict = h.State(state), cmp.Or(h.Verdict, "-")
 			figures = fmt.Sprintf("%d\t%s\t%d", h.Requests, planned, h.Errors)
 		}
-		if j.Place > 0 {
+		if j.Place > 0 { // its place in the queue
 			state += fmt.Sprintf(", place %d", j.Place)
 		}
 		if j.StartsIn > 0 {

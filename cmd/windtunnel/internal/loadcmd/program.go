@@ -62,7 +62,8 @@ func (p *program) start(manager core.Address) error {
 	command := exec.Command(p.path, "-child", "-manager", string(manager), "-cores", fmt.Sprint(p.cores),
 		"-name", fmt.Sprintf("program-%d", len(p.processes)+1))
 	command.Stdout, command.Stderr = p.console.Err, p.console.Err
-	command.SysProcAttr = ownGroup() // Ctrl-C must not end the worker before its requests are counted
+	// The worker gets its own process group: Ctrl-C must not end it before its requests are counted.
+	command.SysProcAttr = ownGroup()
 	stdin, err := command.StdinPipe()
 	if err != nil {
 		return err

@@ -29,7 +29,7 @@ type progress struct {
 	state     string    // the last state printed
 	since     time.Time // when the state last changed
 	workflows map[string]protocol.WorkflowState
-	lost      int           // how many of status.Degraded were printed
+	lost      int           // how many of status.Degraded, the descriptions of what the job has lost, were printed
 	sent      uint64        // the number of sent requests, as last printed
 	elapsed   time.Duration // the job's time in the last printed line
 	recent    stats.Sketch  // response times of the windows since that line

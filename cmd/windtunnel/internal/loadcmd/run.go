@@ -108,7 +108,7 @@ func (r *RunCommand) job(c *commandIO) (*jobfile.Job, error) {
 			job.Spec.Datacenters = []string{outcome.LocalDatacenter}
 		}
 		return job, err
-	case byFlags && missing != nil && c.SplitValue(r.Job) != "":
+	case byFlags && missing != nil && c.SplitValue(r.Job) != "": // the shell has split r.Job off a flag's value
 		return nil, fmt.Errorf("unexpected argument %s: put a value with spaces in quotes: %s", r.Job,
 			c.SplitValue(r.Job))
 	case byFlags:
@@ -332,6 +332,7 @@ func (r *RunCommand) runAt(
 			defer announce(submitted.Job, gate)()
 		}
 	}
+	// Owned makes an interrupt cancel the job, and not only the wait for it.
 	end, err = r.watch(c, gate, p.submitter, watchConfig{
 		Config: follow.Config{Criteria: judged, Owned: true, Open: func(begin func(*client.Session)) *client.Session {
 			return submitter.FollowWith(submitted, begin)

@@ -92,11 +92,12 @@ func TestAnInterruptCancelsAJobThatMayHaveBeenAccepted(t *testing.T) {
 	}}
 	require.Regexp(t, "may have accepted the job.*interrupt again.*\n.*job j1 is cancelled\n$", g.run(t))
 	require.Equal(t, []string{"j1"}, g.cancelled)
+	// CancelUnattended is the time without a following client after which the gate cancels a job; 0 means never.
 	require.Zero(t, g.submits[0].CancelUnattended)
 	for _, retry := range g.submits[1:] {
 		require.Equal(t, g.submits[0].Key, retry.Key)
-		require.Positive(t, retry.CancelUnattended, "a job that the retry creates must not stay")
-		require.Less(t, retry.CancelUnattended, 10*time.Second, "the documented bound of a stop")
+		require.Positive(t, retry.CancelUnattended, "the gate must cancel a job that the retry creates")
+		require.Less(t, retry.CancelUnattended, 10*time.Second, "the docs promise a stop within 10 s")
 	}
 }
 
@@ -128,6 +129,7 @@ func TestAnInterruptEndsASubmissionThatHasReachedNoGate(t *testing.T) {
 	require.Equal(t, "windtunnel: interrupted before the gate at 127.0.0.1:0 accepted the job\n", said.String())
 }
 
+// An edition is a version of the protocol. MinEdition is the earliest edition that is still supported.
 func TestAGateFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 	var said strings.Builder
 	c := NewIO(&console.Console{Ctx: t.Context(), Out: new(strings.Builder), Err: &said})

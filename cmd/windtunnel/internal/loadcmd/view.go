@@ -125,7 +125,7 @@ func (v *viewFlags) openWeb(c *commandIO, name string) (close func(), err error)
 	c.Printf("see %s\n", server.URL())
 	c.site = server
 	return func() {
-		c.page.Linger()
+		c.page.Linger() // lets a browser fetch the final result
 		server.Stop()
 	}, nil
 }
@@ -161,6 +161,7 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Cl
 	w.Address, w.Describe = gate, func(err error) error { return remote.GateFailure(gate, err) }
 	var view *progress
 	job, err := follow.Start(gateClient.Env, gateClient.Client, w.Config, func(job *follow.Job) error {
+		// Course records the job's time series.
 		view = newProgress(c, job.Session.Job(), job.Course)
 		_, err := job.Session.Subscribe("progress", view.callbacks())
 		if err == nil && w.step != nil {
@@ -180,7 +181,7 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Cl
 		c.page.Follow(w.step.on(watched.Document))
 	}
 	view.refusal = s.Refusal
-	stop := view.start(s.Silent)
+	stop := view.start(s.Silent) // Silent returns the time since the gate's last message.
 	end, err := job.Wait(stop)
 	end.Started, end.Windtunnel = view.accepted(), version.String()
 	return ending{Ending: end, unstopped: job.Unstopped}, err
@@ -190,11 +191,12 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Cl
 // code only if the run passed, because other codes are more important.
 func (v *viewFlags) finish(c *commandIO, end ending) error {
 	document := end.Document()
-	c.Flush() // a file on standard output must follow the progress
-	c.KeepOutput()
+	c.Flush()                                                      // a file on standard output must follow the progress
+	c.KeepOutput()                                                 // from now on, no output is dropped
 	end.unwritten = append(end.unwritten, v.write(c, document)...) // first, since showing the summary may block
 	c.closeScreen()
-	if end.IsRefused() && end.Result.Books.Sum.Applied.Sent() == 0 { // there are no figures to show
+	// There are no figures to show; Books is the job's accounting.
+	if end.IsRefused() && end.Result.Books.Sum.Applied.Sent() == 0 {
 		return exitcode.With(exitcode.Usage, errors.New(end.Result.Message))
 	}
 	c.sayf("\n%s", outcome.Summary(document, v.Verbose))

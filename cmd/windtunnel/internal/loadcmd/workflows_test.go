@@ -47,7 +47,7 @@ func TestEveryFailureHasOneIssue(t *testing.T) {
 	path, err := file.Write(folder)
 	require.NoError(t, err)
 	write(filepath.Join(folder, "results.json"), "{}", 0o600)
-	require.Empty(t, open(), "it has no story")
+	require.Empty(t, open(), "a failure without a .txt report must get no issue")
 
 	write(strings.TrimSuffix(path, ".json")+".txt", "invariant \"once\" broken\nand `more`\n", 0o600)
 	said := open()

@@ -142,6 +142,7 @@ func (k *resultKeeper) keep(ctx context.Context, job gate.EndedJob) (complete bo
 	}
 	defer followed.Close()
 	followed.Name, followed.Started = job.Name, time.Now().Add(-job.Age)
+	// Unjudged is the error if the job's thresholds cannot be read.
 	if err := cmp.Or(followed.Unjudged, followed.Wait(ctx)); err != nil {
 		return false, err
 	}

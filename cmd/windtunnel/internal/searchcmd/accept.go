@@ -66,7 +66,7 @@ func (a *AcceptCommand) Run(c *console.Console) error {
 	if !a.All && slices.ContainsFunc(all, func(f acceptCandidate) bool { return f.IsGone }) {
 		return errors.New("a failure that does not occur was left out; if it occurs elsewhere, use --no-replay")
 	}
-	if len(last.Unfiled) > 0 {
+	if len(last.Unfiled) > 0 { // descriptions of the failures that have no failure file
 		return fmt.Errorf("a failure without a file cannot be accepted; fix it, or --skip its test:\n  %s",
 			strings.Join(last.Unfiled, "\n  "))
 	}
@@ -75,14 +75,14 @@ func (a *AcceptCommand) Run(c *console.Console) error {
 
 // acceptCandidate is a failure that is to be accepted. Its field home is the folder whose accepted.yaml will list it.
 type acceptCandidate struct {
-	findings.Kept
-	accept.Replay
-	home string
+	findings.Kept // the failure file and its path
+	accept.Replay // what the replay of that file has shown
+	home          string
 }
 
 // candidatesOf reads the failures of a search, sorted by their tests.
 func candidatesOf(c *console.Console, last accept.Search) (all []acceptCandidate, err error) {
-	kept := last.Unwritten
+	kept := last.Unwritten // failure files that the search has not written to a failure folder
 	for _, path := range last.Files {
 		f, err := resolve(path)
 		if err != nil {
@@ -137,7 +137,7 @@ func (a *AcceptCommand) add(c *console.Console, f acceptCandidate) error {
 		c.Printf("already accepted: %s\n  %s\n", name, earlier)
 	default:
 		c.Printf("accepted: %s\n  in %s\n", name, search.ShortPath(list))
-		if len(f.Fixed) > 0 {
+		if len(f.Fixed) > 0 { // the values in the message that never varied
 			c.Printf("  these values were the same in %s, and must stay: %.100s\n",
 				textfmt.Plural(f.Failed, "failing run"), strings.Join(f.Fixed, ", "))
 		}
@@ -158,7 +158,7 @@ func (a *AcceptCommand) selection() (last accept.Search, err error) {
 	case a.All:
 		last, err = accept.Last()
 	default:
-		last = accept.Of(a.Files)
+		last = accept.Of(a.Files) // a search that has reported exactly these files
 	}
 	last.Failures = cmp.Or(a.Failures, last.Failures, gotest.DefaultFailures)
 	if wrong := gotest.CheckFailures(last.Failures); wrong != nil {

@@ -34,6 +34,7 @@ func (b *BisectCommand) Run(c *console.Console) error {
 	if b.Seeds <= 0 || b.For <= 0 {
 		return exitcode.With(exitcode.Usage, errors.New("--seeds and --for must be positive"))
 	}
+	// The question says which test to search for the failure, and with which settings.
 	question, err := b.question(c.Ctx, b.Failure)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)

@@ -40,18 +40,19 @@ func (m *MergeCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	unwritten := errors.Join(merge.Write(merged), m.write(c, merged.Report()))
+	// m.write writes the reports for CI. A failure to write anything is reported after the result.
+	writeErr := errors.Join(merge.Write(merged), m.write(c, merged.Report()))
 	if m.JSON {
-		unwritten = errors.Join(unwritten, merged.JSON(c.Data))
+		writeErr = errors.Join(writeErr, merged.JSON(c.Data))
 	} else {
 		merged.Text(c.Writer())
 		c.Printf("see: %s\n", merged.Page())
 	}
 	switch code := merged.ExitCode(); {
 	case code != exitcode.OK:
-		return exitcode.With(code, unwritten)
-	case unwritten != nil:
-		return exitcode.With(exitcode.NotWritten, unwritten)
+		return exitcode.With(code, writeErr)
+	case writeErr != nil:
+		return exitcode.With(exitcode.NotWritten, writeErr)
 	}
 	return nil
 }

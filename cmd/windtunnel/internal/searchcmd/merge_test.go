@@ -245,7 +245,7 @@ func TestCoverageProfilesAddUp(t *testing.T) {
 }
 
 // The sample is the folder of one shard of a second nightly search. That shard started from a copy of the first
-// search's merged folder.
+// search's merged folder. With the flag -record, need.Record returns a folder to which the test writes a new sample.
 func TestAFolderOfFormat1IsMerged(t *testing.T) {
 	sample := cmp.Or(need.Record(), "testdata/format1")
 	if need.Record() != "" {

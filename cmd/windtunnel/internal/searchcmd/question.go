@@ -31,6 +31,7 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 	}
 	failure, err := resolve(path)
 	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.with(), Parallel: f.Parallel, InPlace: f.InPlace}
+	// f.export adds the build flags to GOFLAGS.
 	switch err := cmp.Or(err, f.validateServers(false), f.export(ctx)); {
 	case err != nil:
 		return q, err

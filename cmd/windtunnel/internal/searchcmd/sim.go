@@ -74,9 +74,10 @@ func (s *SimCommand) Run(c *console.Console) error {
 	if err := cmp.Or(s.validateMeasures(), s.writable(s.Out)); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	if s.Race && !detector.Built {
+	if s.Race && !detector.Built { // This binary was built without -race.
 		return restartWithDetector(c)
 	}
+	// If this binary has no coverage counters, run the search in a binary that has them.
 	if s.covers() && campaign.Covered(s.Out) == nil {
 		if err := shards.CheckCoverage(s.Out); err != nil {
 			return exitcode.With(exitcode.Usage, err)
@@ -204,7 +205,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 	recorder.SetNovelty(quiet.Novelty())
 	_, unwritten := recorder.Finish(result.Report(), c.Ctx.Err() == nil, nil)
 	unwritten = errors.Join(s.report(c, result), s.reportMeasures(c, quiet, coverage), unwritten)
-	switch objection := result.Account().Objection(false); {
+	switch objection := result.Account().Objection(false); { // why a search without a failure is still no pass
 	case c.Ctx.Err() != nil:
 		return exitcode.With(exitcode.Cancelled, unwritten)
 	case result.Failed():

@@ -48,6 +48,7 @@ func TestSimAndItsMergeAccountForEveryEnd(t *testing.T) {
 		}
 		var out bytes.Buffer
 		c := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}
+		// TwinEvery: 1 runs every seed twice, and compares the traces.
 		code := c.ExitCode(s.play(c, explore.Campaign{
 			Scenarios: []explore.Scenario{{Name: "s", Body: body}}, Base: 1, Seeds: 4, Parallel: 1, TwinEvery: 1,
 		}, nil))
@@ -100,6 +101,7 @@ func TestShrinkingMakesItsMinimumRunsUnlessATimeLimitIsGiven(t *testing.T) {
 			require.NoError(t, err)
 		}
 		require.Equal(t, flags == nil, sim.newFailures(&console.Console{}, nil).pipeline.MinRuns > 0)
+		// Overtime lets shrinking exceed its time until it has made its minimum runs.
 		require.Equal(t, flags == nil, test.config(&console.Console{}, 1).Overtime)
 	}
 }

@@ -32,6 +32,7 @@ type simFailures struct {
 
 func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) *simFailures {
 	_, source, _, _ := runtime.Caller(0) // The lines of a failure are in the source that this program was built from.
+	// Similar is how many similar schedules must pass before a stored failure counts as gone.
 	return &simFailures{SimCommand: s, c: c, recorder: recorder, pipeline: findings.Pipeline{
 		Folder: s.Out, Source: filepath.Join(gotool.ModuleOf(source), "scenarios"), Incident: s.around.document(),
 		Similar: maxSimilar, Shrink: s.Shrink, MinRuns: s.minShrinkRuns, Progress: c.Err, SeedCommand: s.seedCommand,
@@ -127,7 +128,7 @@ func (s *simFailures) finish(body explore.Body, report explore.Report) (all []ca
 			Cause: *c.Story.Outcome.Failure, Times: c.Times, Known: c.Known, File: c.Path, Story: c.Story.Text(),
 			Annotated: s.GitHub && slices.Contains(s.announced, c),
 		}
-		if c.Reported {
+		if c.Reported { // Finish has shrunk this cause, so its report is due
 			f.Story = s.print(c)
 		}
 		if c.Known {
@@ -160,6 +161,7 @@ func (s *simFailures) print(c *findings.Cause) (text string) {
 	fmt.Fprintf(s.c.Err, "--- FAIL: %s\n%s", scenario, text)
 	if err == nil {
 		drawBeside(s.c, c.Failure)
+		// Beside returns the path of the failure file with another extension.
 		err = outfile.Write(findings.Beside(c.Path, ".txt"), []byte(text))
 	}
 	if err != nil {

@@ -24,17 +24,18 @@ func (m simMeasures) validateMeasures() error {
 }
 
 // reportMeasures prints when the runs last reached something new, and the code coverage, if the flags ask for them.
+// quiet has tracked which runs reached something new.
 func (s *SimCommand) reportMeasures(c *console.Console, quiet *campaign.Quiet, coverage *campaign.Coverage) error {
 	if s.UntilQuiet == 0 && coverage == nil {
 		return nil
 	}
-	summary, unwritten := coverage.Finish(s.CoverProfile)
+	summary, writeErr := coverage.Finish(s.CoverProfile)
 	if !s.JSON {
 		c.Printf("%s\n", quiet.Novelty().Describe("states, faults and rare branches"))
 		if summary != nil {
 			c.Printf("%v", *summary)
 		}
-		return unwritten
+		return writeErr
 	}
 	text, err := json.Marshal(struct {
 		Novelty planner.Novelty `json:"novelty"`
@@ -44,5 +45,5 @@ func (s *SimCommand) reportMeasures(c *console.Console, quiet *campaign.Quiet, c
 		return fmt.Errorf("--json: %w", err)
 	}
 	c.Printf("%s\n", text)
-	return unwritten
+	return writeErr
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
+// A picture is a file that shows a run: an HTML diagram, or an exported trace.
 func TestARunWithoutAHistoryCannotExportAHistory(t *testing.T) {
 	folder := t.TempDir()
 	wanted, err := pictures{Export: []string{"porcupine=" + filepath.Join(folder, "x")}}.begin()

@@ -50,7 +50,8 @@ func failsOnTwoLines(r *check.Run, by time.Duration) {
 	r.Fatalf("late by %v", by)
 }
 
-// runCampaign runs a campaign of 60 seeds and returns its output.
+// runCampaign runs a campaign of 60 seeds and returns its output. Collect makes it continue after a failure, and
+// Demands lists the coverage states that a scenario must reach.
 func runCampaign(t *testing.T, s *SimCommand, all ...explore.Scenario) (code int, out, problems string) {
 	t.Helper()
 	var o, p bytes.Buffer
@@ -83,7 +84,7 @@ func TestCampaignReportsACauseOnceAndContinues(t *testing.T) {
 	require.Len(t, kept, 1)
 	file, err := explore.ReadFile(kept[0])
 	require.NoError(t, err)
-	require.Len(t, file.Choices, 1, "it is not shrunk")
+	require.Len(t, file.Choices, 1, "shrinking must leave one choice")
 	text, err := os.ReadFile(strings.TrimSuffix(kept[0], ".json") + ".txt")
 	require.NoError(t, err)
 	require.Contains(t, string(text), "replay: windtunnel replay "+textfmt.ShellQuote(kept[0]))
@@ -119,7 +120,7 @@ failed: cmd/windtunnel/internal/searchcmd/sim_play_test.go:\d+, at .*
   .*late, by .*
 seed \d+ \(run \d+ from base 5\), strategy .*
 replay: windtunnel replay `+regexp.QuoteMeta(textfmt.ShellQuote(path))+"\n", printed)
-	require.Equal(t, 1, strings.Count(p.String(), "--- new failure"), "it has one cause")
+	require.Equal(t, 1, strings.Count(p.String(), "--- new failure"), "both assertions are one cause")
 	require.Equal(t, 1, strings.Count(p.String(), "::error "), p.String())
 
 	early, err := explore.ReadFile(filesIn(t, killed, "*")[0])
@@ -146,7 +147,7 @@ func TestResumedCampaignKnowsItsCauses(t *testing.T) {
 	summary := filepath.Join(t.TempDir(), "summary.md")
 	s.Summary = summary
 	code, _, problems := runCampaign(t, s, lateBy("late", fails))
-	require.Equal(t, 1, code, "what is known still fails")
+	require.Equal(t, 1, code, "a known failure still fails the campaign")
 	require.NotContains(t, problems, "--- FAIL")
 	require.Contains(t, problems, "replayed "+filesIn(t, s.Out, "*.json")[0]+": "+explore.Identical.String()+"\n")
 	require.Regexp(t, `--- known failure: late: .*, again in [1-9]\d* runs?\n`, problems)

@@ -22,7 +22,7 @@ type ReplayCommand struct {
 	Until   uint64 `help:"Stop after this step and print the state of every node." placeholder:"STEP"`
 	Break   string `help:"The same after the first event with this text: 'g1 pushed'." placeholder:"TEXT"`
 	inPlaceFlag
-	pictures
+	pictures // the flags that ask for files that show the run: --trace and --export
 }
 
 // maxSimilar is how many similar schedules are tried before a failure is reported as gone.
@@ -37,7 +37,7 @@ func (r *ReplayCommand) Run(c *console.Console) error {
 	case r.point().IsSet() && (r.Explain || r.wanted()):
 		return exitcode.With(exitcode.Usage, errors.New(
 			"--explain, --trace and --export need a complete run: omit --until and --break"))
-	case failure.suite != nil:
+	case failure.suite != nil: // an ordinary Go test, not a simulation
 		return r.replayTest(c, failure)
 	case failure.scenario == nil:
 		return r.replaySimtest(c, failure)
@@ -61,7 +61,7 @@ func (r *ReplayCommand) replay(c *console.Console, failure resolved, body explor
 		return exitcode.With(exitcode.Cancelled, nil)
 	case err != nil:
 		return exitcode.With(exitcode.NotStarted, err)
-	case failure.suite != nil && replayed.Unjudged():
+	case failure.suite != nil && replayed.Unjudged(): // Unjudged: nothing has failed, but there is no verdict.
 		return exitcode.With(exitcode.NotStarted, fmt.Errorf("the test cannot run: %s", replayed.Outcome.Unknown[0]))
 	}
 	c.Printf("%s\n", replayed.Explain(failure.File))
@@ -70,7 +70,7 @@ func (r *ReplayCommand) replay(c *console.Console, failure resolved, body explor
 		if err := draw(wanted, f); err != nil {
 			return exitcode.With(exitcode.NotWritten, err)
 		}
-		if !replayed.Followed() {
+		if !replayed.Followed() { // The replay has not made all recorded choices.
 			return exitcode.With(exitcode.NotStarted, errUnfollowed)
 		}
 		return nil

@@ -15,6 +15,7 @@ type VetCommand struct {
 // Run executes the command.
 func (v *VetCommand) Run(c *console.Console) error {
 	defer c.ExitOnInterrupt()()
+	// TestTasks also checks the functions of test files that take a core.Env.
 	findings, err := simvet.Packages(simvet.Config{
 		Dir: ".", Patterns: v.Packages, Tags: v.Tags, TestTasks: true,
 	})

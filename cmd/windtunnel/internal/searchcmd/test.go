@@ -60,8 +60,8 @@ type TestCommand struct {
 	simReports
 
 	suite    search.Suite  // set by RacesCommand; Go tests otherwise
-	overtime bool          // see search.Config.Overtime
-	maxFor   time.Duration // see search.Config.MaxFor
+	overtime bool          // shrinking may exceed its time until it has had a minimum of runs
+	maxFor   time.Duration // if set, the search may exceed For up to this time, to give each test its turn
 }
 
 // Help returns what --help prints besides the flags.
@@ -114,9 +114,9 @@ func (t *TestCommand) Run(c *console.Console) error {
 	defer engine.Close()
 	result, err := engine.Replay(failure.Kept, t.Packages)
 	if err == nil {
-		err = replayDoubt(result.Other)
+		err = replayDoubt(result.Other) // Other has the runs that belong to no single test.
 	}
-	if err == nil && result.Unfollowed {
+	if err == nil && result.Unfollowed { // The replay has passed, but its file no longer fits the code.
 		err = errUnfollowed
 	}
 	if err == nil && len(result.Findings) > 0 && result.Findings[0].Note != "" {

@@ -36,7 +36,7 @@ func GoTestFlags(app *kong.Application, args []string) ([]string, error) {
 	if len(args) == 0 || args[0] != "test" {
 		return args, nil
 	}
-	own := goflags.Own{}
+	own := goflags.Own{} // windtunnel test's own flags, and whether each takes a value
 	for _, command := range app.Children {
 		if command.Name == args[0] {
 			for _, flag := range command.Flags {

@@ -106,7 +106,7 @@ func (v *VerifyCommand) verification(c *console.Console) (recheck.Verification, 
 	if err := cmp.Or(err, v.checkFlags()); err != nil {
 		return recheck.Verification{}, err
 	}
-	question, err := v.question(c.Ctx, v.Failure)
+	question, err := v.question(c.Ctx, v.Failure) // which test to search for the failure, and how
 	if err != nil {
 		return recheck.Verification{}, err
 	}

@@ -41,7 +41,7 @@ func newRig(t *testing.T, rare ...string) *rig {
 		Observer: &b.seen, Windows: stats.DefaultConfig(), PushInterval: time.Second, PushBytes: 1 << 20,
 		LogPushes: 100, LogBytes: 1 << 20,
 	}
-	config.Windows.Held = stats.FewestHeld
+	config.Windows.Held = stats.FewestHeld // the smallest allowed limit on the windows that a job keeps
 	var err error
 	b.Accounting, err = New("j", config, start)
 	require.NoError(t, err)
@@ -96,7 +96,8 @@ func TestTheMarkOfEachKindOfEntry(t *testing.T) {
 	}
 }
 
-// A rare branch withholds the marks for new entries, but an entry that is sent again gets its mark.
+// A mark is the gate's acknowledgement of a stream's entries. A rare branch withholds the marks for new entries, but an
+// entry that is sent again gets its mark.
 func TestOnlyTheFirstMarksMayBeWithheld(t *testing.T) {
 	b := newRig(t, "gate/withholds-first-marks")
 	require.Empty(t, b.apply(start, entry(1, 0)))
@@ -194,6 +195,8 @@ func TestAResultCountsLateLostAndUnwindowedRequests(t *testing.T) {
 	}}, r.Lost)
 	var short protocol.JobResult
 	b.CountJob(&short, []stats.Plan{{Datacenter: "dc", Workflow: "wf", Arrivals: 10}})
+	// Books is the accounting of the planned arrivals. AtMost bounds the requests that a lost worker has not reported,
+	// and is limited here by the rest of the plan.
 	require.Equal(t, []uint64{9, 9}, []uint64{short.Lost[0].AtMost, short.Books.Sum.Unknown}, "the rest of the plan")
 	require.Equal(t, []uint64{600, 1, 1, 1},
 		[]uint64{r.Planned, r.LateEntries, r.Lateness.Count(), r.Measures.Latency.Count()})
@@ -240,6 +243,7 @@ func TestOnlyNewCountsOfAClosedAttemptChangeTheAccounting(t *testing.T) {
 	require.NoError(t, err)
 	var changes []bool
 	for _, ok := range []uint64{0, 0, 2, 2} {
+		// Answer records the total counts that the worker of a closed attempt reports afterwards.
 		changed, err := b.Answer(stats.Statement{Stream: streamIn("dc"), Cumulative: stats.Counts{OK: ok}}, source)
 		require.NoError(t, err)
 		changes = append(changes, changed)

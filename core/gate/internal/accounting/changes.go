@@ -29,6 +29,7 @@ func (a *Accounting) follow(e *stats.Entry) {
 
 // reach returns the furthest position in its plan, counted in arrivals, that an attempt can have reached before an
 // elapsed time. Its worker follows the plan changes that it has confirmed, and may or may not know the later changes.
+// o.followed.From is its position when it learned of the last change.
 func (o *opening) reach(elapsed time.Duration) uint64 {
 	return max(o.followed.From, o.plan.MaxBefore(int(o.followed.Changes), elapsed))
 }
@@ -37,7 +38,7 @@ func (o *opening) reach(elapsed time.Duration) uint64 {
 // workers had not learned of a plan change. The result is fixed once the stream's own attempt is opened.
 func (a *Accounting) Ahead(stream stats.Stream) (sum uint64) {
 	for stream.Attempt > 1 {
-		from := a.openings.of(stream).from
+		from := a.openings.of(stream).from // how much of the plan had elapsed when the attempt was opened
 		stream.Attempt--
 		o := a.openings.of(stream)
 		sum += o.reach(from) - o.plan.Before(from)

@@ -42,8 +42,11 @@ func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (mark
 	}
 	if times, through := a.collector.Evicted(); times > evicted {
 		a.config.Note(fact.WindowsEvicted{Job: a.job, Count: times - evicted, Through: through})
-		a.due = false // PushClosed sets due again if a closed window is left.
+		// Due means that closed windows wait to be pushed. PushClosed sets it again if a closed window is left.
+		a.due = false
 	}
+	// a.measured has the totals after the warm-up. core.Publish declares a value immutable, so that other tasks may
+	// read it.
 	if a.measured != nil && len(taken) > 0 {
 		a.setMeasured(core.Publish(a.config.Observer, a.measured.With(taken)))
 	}

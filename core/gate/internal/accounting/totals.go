@@ -38,6 +38,7 @@ func (t *Totals) Measured() *measured.Totals {
 }
 
 // AddTo sets the counts of a status. iterations means that arrivals of the job may send several requests.
+// Causes.Explain sorts the causes by frequency, and adds an entry for the arrivals without a cause.
 func (t *Totals) AddTo(status *protocol.JobStatus, iterations bool) {
 	snapshot := t.shared.Snapshot()
 	status.Totals, status.Causes, status.Version = snapshot.Total(), snapshot.Causes(), t.merges(snapshot)
@@ -79,6 +80,7 @@ func CountWorkflow(r *protocol.WorkflowResult, tallies []stats.Total) {
 // shards.
 func (a *Accounting) CountJob(r *protocol.JobResult, plans []stats.Plan) {
 	summary, tallies := a.collector.Books(), a.Tallies()
+	// The result's Books compare the plan with what was counted, in one Line for each shard.
 	r.Books, r.Lateness = stats.Reconcile(&summary, plans), summary.Lateness
 	r.Unwindowed, r.LateEntries = summary.UnwindowedTotal(), summary.Late
 	r.Causes = a.collector.Causes().Explain(summary.Applied)
@@ -114,6 +116,8 @@ func (a *Accounting) lost(x *stats.Account, shards []stats.Line) protocol.LostSt
 	}
 	next := x.Stream
 	next.Attempt++
+	// An opening has an attempt's plan, and the elapsed time from which the attempt runs it. reach is the furthest
+	// position in the plan that the attempt can have reached by a time, and Before counts the arrivals before a time.
 	if i, found := a.openings.search(next); found && !a.openings[i].plan.Closed {
 		o := a.openings.of(x.Stream)
 		own := o.reach(a.openings[i].from) - o.plan.Before(o.from)

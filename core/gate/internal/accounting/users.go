@@ -16,6 +16,8 @@ func (a *Accounting) followUsers(e *stats.Entry) {
 	if !found || !a.openings[i].plan.Closed {
 		return
 	}
+	// Followed says how far the users have come: Done encodes how many iterations each has started, and Reached is the
+	// elapsed time of the plan until which they have run.
 	o, f := &a.openings[i], &e.Followed
 	o.followed.Done = f.Done
 	if !o.plan.Uncounted() {
@@ -69,6 +71,8 @@ func (a *Accounting) resumeUsers(stream stats.Stream, elapsed time.Duration) (lo
 		plan.Done = o.followed.Done
 	}
 	done, ok := progress.Decode(plan.Done, plan.Users(), plan.Iterations)
+	// Before counts the arrivals before the attempt was opened. Answered means that the worker has reported its totals
+	// after the close.
 	started := o.plan.Before(o.from) + account.Applied.Planned() + account.Refused.Planned()
 	if !ok || !account.Answered || done.Sum() != started {
 		return o.plan, plan.Duration

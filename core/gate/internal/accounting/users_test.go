@@ -14,6 +14,7 @@ import (
 // openUsers adds a stream to a new rig, with a plan of two users for a minute, and applies its entry of the tenth
 // second. iterations is the limit for each user, or 0. f is the progress that the entry reports.
 func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.Stream, load.Plan) {
+	// shard, source (a worker) and start (a time) are the fixtures of this package's tests.
 	b, users := newRig(t), shard
 	users.Plan = load.WithUsers(load.Stage{From: 2, To: 2, For: time.Minute})
 	users.Plan.Iterations = iterations
@@ -21,7 +22,7 @@ func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.S
 	e.Stream.Shard, e.Followed = 1, f
 	require.NoError(t, b.Open(e.Stream, users, start, 0))
 	b.apply(start.Add(10*time.Second), e)
-	require.EqualValues(t, 1, b.Of(e.Stream).Last)
+	require.EqualValues(t, 1, b.Of(e.Stream).Last) // the number of the stream's last applied entry
 	return b, e.Stream, users.Plan
 }
 
@@ -31,7 +32,7 @@ func TestUsersAreLostBetweenTwoAttempts(t *testing.T) {
 	b, stream, plan := openUsers(t, 0, stats.Followed{Reached: 10 * time.Second})
 	lost := func() uint64 {
 		var p stats.Plan
-		b.PlanUsers(&p, plan, stream)
+		b.PlanUsers(&p, plan, stream) // fills in the planned and the lost user time
 		require.EqualValues(t, 120_000, p.UserTime)
 		return p.UserTimeLost
 	}
@@ -62,6 +63,7 @@ func TestIterationsContinueOnlyIfTheirCountsAreKnown(t *testing.T) {
 		_, _, err := b.Close(stream, source, start.Add(11*time.Second), 0, "left")
 		require.NoError(t, err)
 		if c.counted > 0 {
+			// Answer records the statement that the worker sends after the close.
 			_, err = b.Answer(stats.Statement{Stream: stream, Cumulative: stats.Counts{OK: c.counted}}, source)
 			require.NoError(t, err)
 		}

@@ -28,7 +28,7 @@ type Status func() *protocol.JobStatus
 func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status Status) (next stats.Time, err error) {
 	next = Never
 	if a.collector.HasPending(a.clock.at(now)) {
-		if !a.due {
+		if !a.due { // due says that windows have closed since the last push.
 			a.due = true
 			a.config.Note(fact.PushListed{Job: a.job})
 		}
@@ -38,6 +38,7 @@ func (a *Accounting) PushClosed(now stats.Time, level backpressure.Level, status
 		}
 		switch at := a.pushedAt.Add(level.Interval(interval)); {
 		case level == backpressure.Reject:
+			// Under Reject nothing is pushed. Record how many windows are withheld, if that number has changed.
 			if pending := a.collector.Pending(a.clock.at(now)); pending != a.held {
 				a.held = pending
 				a.config.Note(fact.PushHeld{Job: a.job, Windows: pending})
@@ -80,8 +81,8 @@ func (a *Accounting) pushWindows(taken []*stats.Window, taker string, now stats.
 	}
 	push, size := protocol.Push{Status: status()}, 0
 	for _, w := range taken {
-		more, stripped := pushlog.Strip(w, a.config.PushBytes)
-		err = cmp.Or(stripped, err)
+		more, stripErr := pushlog.Strip(w, a.config.PushBytes)
+		err = cmp.Or(stripErr, err)
 		if len(push.Windows) > 0 && (size+more > a.config.PushBytes || a.config.Rare("gate/one-window-a-push")) {
 			a.Push(push)
 			push.Windows, size = nil, 0
@@ -111,7 +112,7 @@ func (a *Accounting) Push(push protocol.Push) {
 func (a *Accounting) ClosesOnTime() bool {
 	later := *a.collector // A shallow copy is safe: advancing its time changes no shared data.
 	at, isOpen := later.NextClosing()
-	_, before := later.Held()
+	_, before := later.Held() // the number of open windows
 	later.HasPending(at - 1)
 	_, after := later.Held()
 	return !isOpen || after == before

@@ -19,11 +19,12 @@ const maxAdoption = core.DefaultMessageLimit / 2
 // worse.
 func (e ManagerReplaced) apply(j *Job) {
 	manager := j.now.Managers[e.Datacenter]
+	// The deadline is sent as the time that is left. Token is the fencing token of every job.
 	adopt := protocol.Adopt{
 		Job: j.id, Token: Token, GateBoot: j.config.Boot, Windows: j.spec.Windows, Deadline: j.left(),
 		Manager: manager.Incarnation, Clock: j.readClock(e.Datacenter), WarmUp: j.spec.WarmUp, Owner: j.config.Owner,
 	}
-	j.refreshWhole()
+	j.refreshWhole() // sets x.whole for each share whose result and entries have all arrived
 	for _, x := range j.shares {
 		if x.datacenter == e.Datacenter && x.split != nil && x.refused == "" && !x.whole {
 			x.manager = manager.Incarnation
@@ -71,6 +72,8 @@ func (j *Job) adoptedShare(x *share) protocol.AdoptedShare {
 		}
 		if stream.Attempt > 1 {
 			plan, elapsed := j.accounting.Elapsed(stream, j.now.Time)
+			// Ahead is how many arrivals earlier attempts may have sent beyond the plan. Done says how many iterations
+			// each user has started.
 			a.Elapsed, a.Ahead, a.Done = elapsed, j.accounting.Ahead(stream), plan.Done
 		}
 		if a.Closed {
@@ -94,5 +97,6 @@ func (j *Job) readClock(datacenter string) jobclock.Reading {
 	if _, known := j.accounting.Behind(); !known {
 		clock = clock.Add(-j.skew) // the deadline has the same correction
 	}
+	// Reading converts the job's clock to the clock by which managers number windows.
 	return j.accounting.Reading(clock.Read(j.now.Managers[datacenter].Arrival))
 }

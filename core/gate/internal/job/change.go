@@ -21,6 +21,7 @@ const maxChanges = 1024
 // apply handles a client's request to change the load of a job. A retry of a request gets the same response again.
 func (e Change) apply(j *Job) {
 	made, isRetry := j.madeBy(e.Key)
+	// cannotPromise returns an error if no request can get a response now, because the ledger cannot be written.
 	switch refusal := j.cannotPromise(); {
 	case refusal != nil && isRetry:
 		j.effects.Refusal = j.unconfirmed("the change of job %s is accepted, but may not be stored")
@@ -42,6 +43,7 @@ func (j *Job) madeBy(key uint64) (made []protocol.WorkflowChange, accepted bool)
 
 // change changes the plans of all workflows that a request names. If one plan cannot be changed, it changes no plan.
 func (j *Job) change(e Change) (*protocol.Changed, error) {
+	// Behind is how far the workers' clock is behind the job's clock. After a restart, it is unknown until a report.
 	if _, known := j.accounting.Behind(); !known && j.stage == Active && j.isRunning() {
 		return nil, rpc.Errorf(rpc.Busy, "no worker of job %s has reported to this gate yet", j.id)
 	}
@@ -64,6 +66,7 @@ func (j *Job) change(e Change) (*protocol.Changed, error) {
 			j.id, len(j.changes), maxChanges)
 	}
 	if e.Action == load.SetRate {
+		// Admit is the gate's check of the new rate. It returns an error to refuse the change.
 		if err := e.Admit(withChanges(j.spec, changes)); err != nil {
 			return nil, err
 		}
@@ -73,7 +76,7 @@ func (j *Job) change(e Change) (*protocol.Changed, error) {
 	j.linkChanges()
 	for i, w := range workflows {
 		j.config.Note(fact.PlanChanged{Job: j.id, Workflow: w.spec.Name, Change: made[i].Change})
-		j.sendOpens(w)
+		j.sendOpens(w) // repeats the calls that have opened the workflow's shares, now with the changed plan
 	}
 	j.config.Log().Info("job changed", "job", j.id, "action", e.Action.String(), "workflows", len(workflows))
 	j.pushStatus()
@@ -143,6 +146,7 @@ func (j *Job) changeAt(w *workflow) time.Duration {
 func (j *Job) workerEndingBeforeChange(w *workflow) string {
 	for _, x := range w.all() {
 		for stream := range x.streams {
+			// A Closed plan has users instead of a rate. HasRest reports whether load is left at an elapsed time.
 			if plan, _ := j.accounting.Elapsed(stream, j.now.Time); !plan.Closed && !plan.HasRest(j.changeAt(w)) {
 				return j.accounting.Of(stream).Source.Worker
 			}

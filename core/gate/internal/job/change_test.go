@@ -36,7 +36,7 @@ func (b *rig) set(in protocol.Change) error { return b.step(changeEvent(in, uint
 func (b *rig) accountingOf() stats.Line {
 	var r protocol.JobResult
 	b.accounting.CountJob(&r, b.plans())
-	return r.Books.Sum
+	return r.Books.Sum // Books compares the planned arrivals with the counted ones
 }
 
 func TestChangeIsIdempotentAndSurvivesAGateRestart(t *testing.T) {
@@ -135,6 +135,7 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 }
 
 func TestAWorkflowWithoutRequestsLeftDoesNotBlockThePauseOfOthers(t *testing.T) {
+	// accepted returns a job whose first workflows are queued.
 	b := accepted(t, func(p *Plan) {
 		longer(p)
 		rare := p.Spec.Workflows[0]
@@ -142,7 +143,7 @@ func TestAWorkflowWithoutRequestsLeftDoesNotBlockThePauseOfOthers(t *testing.T) 
 		p.Spec.Workflows = append(p.Spec.Workflows, rare)
 	})
 	for _, share := range b.starts[0].Shares {
-		b.settle(Turn{share}, b.splitOf(share))
+		b.settle(Turn{share}, b.splitOf(share)) // The gate dispatches the share, and the manager splits it.
 	}
 	require.ErrorContains(t, b.set(protocol.Change{Workflow: "rare", Action: load.Pause}), "no request of it left")
 	require.NoError(t, b.set(pause))
@@ -173,6 +174,8 @@ func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
 
 		b.settle(Request{b.closing()})
 		require.GreaterOrEqual(t, b.accountingOf().Unknown, c.unknown)
+		// The manager asks for a successor. Ahead in the response is the number of arrivals that earlier attempts may
+		// have sent beyond the plan.
 		next := b.step(Request{b.successor()}).Answer.Body.(*protocol.NextOpened)
 		require.Equal(t, c.ahead, next.Ahead, "the successor waits for the end of the pause")
 		require.True(t, next.Plan.Paused())

@@ -112,4 +112,5 @@ func (j *Job) awaitsClockUntil() stats.Time {
 }
 
 // mayBeOverdue reports whether only the wait for the workers' clock keeps the job active. Nothing starts meanwhile.
+// j.left is the time until the deadline.
 func (j *Job) mayBeOverdue() bool { return j.left() <= 0 && j.now.Time < j.awaitsClockUntil() }

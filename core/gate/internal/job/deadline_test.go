@@ -45,6 +45,7 @@ func TestTheStuckTimeoutCountsFromTheEndOfReject(t *testing.T) {
 // The job has three workflows: one completes, the next then waits in the queue, and the third is given up as stuck. The
 // job must still end at its deadline.
 func TestTheDeadlineCountsInTheQueueAfterAWorkflowWasGivenUp(t *testing.T) {
+	// accepted returns a test rig with a job that was just accepted. The function may change the job's plan.
 	b := accepted(t, func(p *Plan) {
 		second(p)
 		stuck := p.Spec.Workflows[0]

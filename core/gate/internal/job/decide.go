@@ -96,7 +96,7 @@ func (j *Job) stopGivenUp(w *workflow) {
 // conclude records how a workflow ended, pushes its aggregated result, and moves it to its final state.
 func (j *Job) conclude(w *workflow, end protocol.EndState, why string) {
 	w.end, w.phase, w.place = end, phaseDecided, 0
-	if !j.countsDown() {
+	if !j.countsDown() { // whether the time until the job's deadline still runs
 		j.countdown.stop(j.loadEndedBy(w))
 	}
 	if end == protocol.EndCompleted {
@@ -139,6 +139,7 @@ func (j *Job) sendEnd(state protocol.JobState, to func(*share) bool) {
 	}
 }
 
+// endRequest returns the request that tells a manager of the job's end. Token is the fencing token, a constant.
 func (j *Job) endRequest(state protocol.JobState) Message {
 	return Message{Method: protocol.MethodJobEnd, Body: &protocol.JobEnd{Job: j.id, Token: Token, State: state}}
 }

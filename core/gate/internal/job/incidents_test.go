@@ -20,7 +20,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// raised returns the counters that are not zero.
+// raised returns the counters that are not zero. A rig is a job under test. Its method step passes it one event, and
+// settle passes it events and then a Tick.
 func (b *rig) raised() map[string]uint64 {
 	c, raised := b.config.Counters, map[string]uint64{}
 	for name, counter := range map[string]*atomic.Uint64{
@@ -258,7 +259,7 @@ func TestAWorkflowReportsItsCountsInItsResultAndAsValues(t *testing.T) {
 	pushes := b.pushed()
 	aggregate := pushes[slices.IndexFunc(pushes, func(p protocol.Push) bool { return p.Result != nil })].Result
 	require.EqualValues(t, 1, aggregate.Totals.OK)
-	require.EqualValues(t, 1, b.status().Context)
+	require.EqualValues(t, 1, b.status().Context) // Context is the version of the job's values
 	require.Equal(t, []load.Value{
 		{Name: "wf.failed", Value: "0", JSON: true}, {Name: "wf.ok", Value: "1", JSON: true},
 		{Name: "wf.sent", Value: "1", JSON: true}, {Name: "wf.token", Value: "first"},
@@ -285,6 +286,7 @@ func TestAWorkflowThatWasGivenUpSaysWhyAfterItsLateResult(t *testing.T) {
 	b := running(t, func(*Plan) {})
 	b.wait(time.Minute)
 	late := &b.workflows[0].shares[0]
+	// whole marks the share's result as complete: each of its attempts has a final entry or is closed.
 	late.whole, late.result.State = true, protocol.EndCompleted
 	require.Equal(t, "wf was given up before its results arrived: deadline of 1m0s reached", b.reason())
 }

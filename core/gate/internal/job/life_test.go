@@ -20,7 +20,9 @@ import (
 
 var stageNames = []string{"Active", "Overdue", "Stopping", "Ended", "Kept", "Expired"}
 
-// inStage returns a job in a stage, whose one attempt is open and whose datacenter has sent no result.
+// inStage returns a job in a stage, whose one attempt is open and whose datacenter has sent no result. A job is Kept
+// once it has ended and the ledger has all of it. The fixture rig passes b.world, the time and the state of the gate,
+// to each step of the job.
 func inStage(t *testing.T, stage Stage) *rig {
 	b := running(t, nil)
 	b.world.Outage = 10 * time.Second // the job waits this long for results after its deadline
@@ -30,7 +32,7 @@ func inStage(t *testing.T, stage Stage) *rig {
 	case Stopping:
 		b.settle(Request{&protocol.Cancel{}})
 	case Ended, Kept:
-		b.world.Stored = 0
+		b.world.Stored = 0 // the number of the last push that the ledger has
 		b.wait(b.spec.Deadline + b.world.Outage)
 	}
 	if stage != Ended {

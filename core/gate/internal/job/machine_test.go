@@ -77,6 +77,7 @@ func drawPlan(t *rapid.T, p *Plan) {
 	}
 }
 
+// newMachine returns a machine whose job has a random plan, and was just accepted by the gate.
 func newMachine(t *rapid.T) *machine {
 	m := &machine{rig: accepted(t, func(p *Plan) { drawPlan(t, p) }), pending: map[*Start][]Share{}}
 	m.world.Managers["far"] = m.world.Managers["dc"]
@@ -114,6 +115,7 @@ func (m *machine) checkpoint(*rapid.T) {
 	if m.world.Failure != nil {
 		return
 	}
+	// world has the gate's conditions, which each step of the job gets. Stored is the last push in the ledger.
 	m.ledger, m.world.Stored = wire.Marshal(m.Job), m.accounting.Pushes.Last()
 	m.storedAt = m.world.Time
 	m.storePushes()
@@ -188,6 +190,7 @@ func (m *machine) dispatch(t *rapid.T) {
 	}
 	s := rapid.SampledFrom(m.queue).Draw(t, "start")
 	split := Split{Start: s, Share: m.pending[s][0], Split: &protocol.Split{}}
+	// Turn tells the job that the gate is about to dispatch this share.
 	request := m.do(Turn{split.Share}).Answer.Body.(*protocol.Dispatch)
 	require.NotContains(t, request.Workflow.Target.URL, "$", "a value was not filled in")
 	m.checkpoint(t)
@@ -210,7 +213,8 @@ func (m *machine) dispatch(t *rapid.T) {
 	m.queue = slices.DeleteFunc(m.queue, func(s *Start) bool { return len(m.pending[s]) == 0 })
 }
 
-// waitInQueue tells the job why the first queued Start has to wait.
+// waitInQueue tells the job why the first queued Start has to wait. Missing means that a datacenter is absent, or has
+// too few cores.
 func (m *machine) waitInQueue(t *rapid.T) {
 	if len(m.queue) == 0 {
 		return
@@ -271,8 +275,8 @@ func (m *machine) report(t *rapid.T, w *worker) {
 }
 
 // finish ends the load of a share, and delivers its entries and its result.
-func (m *machine) finish(_ *rapid.T, of *worker) {
-	share := of.stream
+func (m *machine) finish(_ *rapid.T, ending *worker) {
+	share := ending.stream
 	result := &protocol.Result{
 		Job: "j", Workflow: share.Workflow, Datacenter: share.Datacenter, Token: Token, Send: 1,
 		Incarnation: m.world.Managers[share.Datacenter].Incarnation, Count: uint64(len(m.attempts)),
@@ -327,9 +331,9 @@ func (m *machine) returnWorker(_ *rapid.T, w *worker) {
 // not apply has no effect. It must not skip: rapid fails after 100 skips in a row, and a fuzzer finds such an input.
 func (m *machine) actions() map[string]func(*rapid.T) {
 	report, finish := m.withWorker(m.report), m.withWorker(m.finish)
-	wait := func(of ...time.Duration) func(*rapid.T) {
+	wait := func(durations ...time.Duration) func(*rapid.T) {
 		return func(t *rapid.T) {
-			m.world.Time = m.world.Time.Add(rapid.SampledFrom(of).Draw(t, "wait"))
+			m.world.Time = m.world.Time.Add(rapid.SampledFrom(durations).Draw(t, "wait"))
 			m.tick()
 		}
 	}
@@ -351,6 +355,7 @@ func (m *machine) actions() map[string]func(*rapid.T) {
 			case 5:
 				m.do(Request{&protocol.Cancel{}})
 			default:
+				// The ledger works again, and a client has just been in contact with the gate.
 				m.world.Failure, m.world.Contact = nil, m.world.Time
 			}
 		},

@@ -74,7 +74,8 @@ func jobStateOf(workflows []workflow) protocol.JobState {
 	return protocol.JobFailed
 }
 
-// reason returns why the job did not complete everywhere, or that a datacenter lost a part of its load.
+// reason returns why the job did not complete everywhere, or that a datacenter lost a part of its load. A share or a
+// workflow is opened once it has an attempt.
 func (j *Job) reason() string {
 	var reasons []string
 	for _, w := range j.all() {

@@ -326,7 +326,7 @@ func (j *Job) recordQueued(q Queued, at incident.Millis) {
 	e := incident.Event{
 		Kind: incident.Queued, From: at, Until: at, Ongoing: true, Workflow: uint32(q.Start.Workflows[0]),
 	}
-	if q.Missing {
+	if q.Missing { // a datacenter is absent, or has too few cores
 		e.Kind = incident.QueuedForCores
 	}
 	i := slices.IndexFunc(h.record.Events, func(o incident.Event) bool {
@@ -360,6 +360,7 @@ func (j *Job) recordDequeued(at incident.Millis) {
 func (j *Job) recordResult(result *protocol.JobResult) *incident.Record {
 	h := &j.history
 	r := h.edit()
+	// Books is the accounting of the planned arrivals. It is Balanced if each of them is accounted for.
 	r.Planned, r.Sent, r.Complete = result.Planned, result.Books.Sum.Applied.Sent(), result.Books.Balanced()
 	stoppedEarlier := h.loadUntil != 0 && h.loadUntil < j.restoredAt &&
 		len(j.datacenters(func(x *share) bool { return x.result.Cancelled })) > 0

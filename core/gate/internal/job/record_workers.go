@@ -17,6 +17,8 @@ import (
 // The gate learns of worker failures in two ways: from the requests that close and open the workers' attempts, and from
 // the absences (silent, lost or departed workers) that managers list in their heartbeats. Only the absences include
 // idle workers and stalls.
+//
+// j.now is the input of the job's current step: the time, and what is known of the managers.
 
 // lossKinds returns the kinds of events in which a worker has lost its attempt.
 func lossKinds() []incident.Kind {
@@ -40,6 +42,7 @@ func (j *Job) recordReports(reports []accounting.Report) {
 			h.reportedAt = map[uint64]stats.Time{}
 		}
 		for _, e := range pointers(report.Entries) {
+			// e.K is the index of the entry's window.
 			until, worker := min(j.spec.Windows.End(e.K), j.now.Time), report.Source.Incarnation
 			h.reportedAt[worker], h.loadUntil = max(h.reportedAt[worker], until), max(h.loadUntil, until)
 		}
@@ -50,16 +53,16 @@ func (j *Job) recordReports(reports []accounting.Report) {
 func (j *Job) recordRequest(request wire.Message, at incident.Millis) {
 	switch in := request.(type) {
 	case *protocol.CloseStream:
-		if j.accounting.Of(in.Stream).Final {
+		if j.accounting.Of(in.Stream).Final { // the attempt's final entry was applied
 			return
 		}
 		kind := incident.WorkerLost
 		switch {
-		case in.CutOff:
+		case in.CutOff: // the worker has stopped because it got no responses
 			kind = incident.WorkerCutOff
 		case handover.IsReason(in.Reason):
 			kind = incident.WorkerLeft
-		case in.MayRun > 0:
+		case in.MayRun > 0: // the maximum time for which the worker may still run the load
 			kind = incident.WorkerRestarted
 		}
 		from := min(j.lastSignOfLife(in.Incarnation), at)

@@ -65,11 +65,13 @@ func (e Resume) apply(j *Job) {
 	if j.stage == Ended {
 		// Without this limit, every retained job would call its managers at every failover.
 		recent := j.now.Time.Sub(j.endedAt) < time.Minute
+		// x is a datacenter's share of a workflow. It is involved if its manager may have allocated cores for it, and
+		// whole if all its results have arrived.
 		j.sendEnd(j.state, func(x *share) bool { return x.involved && (recent || !x.whole) })
 		return
 	}
 	j.accounting.Resume(e.StoredAt, j.now.Time)
-	// J.lag is time that the job's clock has missed; the wall clock may have made up for it.
+	// j.lag is time that the job's clock has missed; the wall clock may have made up for it.
 	j.lag = min(j.lag, max(-j.accounting.BehindAtMost(), 0))
 	j.checkTime() // the job's time may have run out while no gate ran
 	for i, w := range j.all() {

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// The first release did not store when the countdown to a job's deadline began.
+// The first release did not store when the countdown to a job's deadline began. b is a test fixture that embeds the
+// Job: b.world has the current time, and b.left returns the time until the deadline.
 func TestAJobStoredByTheFirstReleaseHasItsDeadlineFromItsStart(t *testing.T) {
 	b := running(t, nil)
 	b.countdown = countdown{}

@@ -25,7 +25,7 @@ func (j *Job) takeResult(in protocol.Result) error {
 	})
 	log := j.config.Log().With("job", j.id, "workflow", in.Workflow, "datacenter", in.Datacenter)
 	switch verdict {
-	case verdictDuplicate, verdictNetwork:
+	case verdictDuplicate, verdictNetwork: // verdictNetwork: the network has duplicated the message
 		j.duplicates++
 		j.config.Counters.ResultsDuplicate.Add(1)
 	case verdictConflict:
@@ -99,7 +99,7 @@ func (j *Job) aggregate(w *workflow) {
 // one revision, when its share is complete.
 func (j *Job) reconcile() {
 	j.refreshWhole()
-	revised := j.recounted
+	revised := j.recounted // a closed attempt's worker has reported its counts since the last revision
 	for _, w := range j.all() {
 		if slices.ContainsFunc(w.shares, func(x share) bool { return x.whole && !x.included }) {
 			j.aggregate(w)

@@ -66,7 +66,7 @@ func accepted(t require.TestingT, change func(*Plan)) *rig {
 	return b
 }
 
-// running returns a job whose first attempt is open.
+// running returns a job whose first attempt is open. The event Turn says that the gate is about to dispatch a share.
 func running(t require.TestingT, change func(*Plan)) *rig {
 	b := accepted(t, change)
 	b.settle(Turn{b.starts[0].Shares[0]}, b.split())
@@ -157,7 +157,7 @@ func (b *rig) result(end protocol.EndState) *protocol.Result {
 	}
 }
 
-// entry returns the next entry of the current attempt, with one request.
+// entry returns the next entry of the current attempt, with one request. N is the entry's number, and K its window.
 func (b *rig) entry(final bool) Entries {
 	account := b.accounting.Of(b.stream())
 	e := stats.Entry{

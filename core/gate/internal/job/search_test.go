@@ -42,19 +42,21 @@ func searchStep(t *rapid.T) {
 	m.checkEnd(t)
 }
 
-// checkStep checks the effects e of one step. stage and state are the job's stage and state before the step.
+// checkStep checks the effects e of one step. stage and state are the job's stage and state before the step. Calls, Err
+// and Ended take effect only once the ledger has stored the step, and Urgent asks to store it now. Stops and Refusal
+// are the calls and the response while the ledger cannot be written.
 func (m *machine) checkStep(stage Stage, state protocol.JobState, e Effects) {
 	t := m.t
 	require.True(t, m.stage >= stage || m.stage == Ended && stage == Kept, "from stage %d to %d", stage, m.stage)
 	require.Equal(t, m.stage >= Ended, m.state.Terminal())
 	require.True(t, !state.Terminal() || m.state == state, "from %v to %v", state, m.state)
-	require.Equal(t, m.state.Terminal() && !state.Terminal(), e.Ended, "the end is promised once")
+	require.Equal(t, m.state.Terminal() && !state.Terminal(), e.Ended, "only the ending step sets Ended")
 	require.Zero(t, m.config.Counters.TransitionsRefused.Load())
 	require.True(t, len(e.Starts) == 0 || stage == Active, "a start in stage %d", stage)
-	require.True(t, e.Urgent || len(e.Calls) == 0 && e.Err == nil && !e.Ended, "a promise asks for no checkpoint")
-	require.True(t, e.Refusal == nil || e.Answer.Body == nil, "two responses")
+	require.True(t, e.Urgent || len(e.Calls) == 0 && e.Err == nil && !e.Ended, "these effects need Urgent")
+	require.True(t, e.Refusal == nil || e.Answer.Body == nil, "an event has both a refusal and a reply")
 	for _, c := range e.Stops {
-		require.Equal(t, protocol.MethodJobEnd, c.Requests[0].Method, "only ends pass the ledger")
+		require.Equal(t, protocol.MethodJobEnd, c.Requests[0].Method, "only a JobEnd may bypass the ledger")
 	}
 }
 
@@ -66,7 +68,7 @@ func (m *machine) tick() (wake stats.Time) {
 	}
 	require.Greater(m.t, wake, m.world.Time, "the driver would spin")
 	state, last := m.state, m.accounting.Pushes.Last()
-	require.Equal(m.t, Effects{Wake: wake}, m.do(Tick{}), "the first tick has left something")
+	require.Equal(m.t, Effects{Wake: wake}, m.do(Tick{}), "the first tick has left work undone")
 	require.Equal(m.t, state, m.state)
 	require.Equal(m.t, last, m.accounting.Pushes.Last())
 	return wake
@@ -77,7 +79,7 @@ func (m *machine) check(t *rapid.T) {
 	var applied stats.Counts
 	for _, w := range m.attempts {
 		account := m.accounting.Of(w.stream)
-		require.Equal(t, w.source, account.Source, "%v was promised", w.stream)
+		require.Equal(t, w.source, account.Source, "%v is not on the worker that the gate has confirmed", w.stream)
 		require.GreaterOrEqual(t, account.Last, w.marked, "%v: an entry that was marked is lost", w.stream)
 		require.Equal(t, w.sent(int(account.Last)), account.Applied, "%v: each entry counts once", w.stream)
 		applied.OK += account.Applied.OK
@@ -95,7 +97,7 @@ func (m *machine) check(t *rapid.T) {
 		require.Equal(t, protocol.JobCancelled, m.ending.state, "a confirmed cancel is lost")
 	}
 	if m.final != protocol.JobUnknown {
-		require.Equal(t, m.final, m.state, "clients have seen another end")
+		require.Equal(t, m.final, m.state, "clients have seen a different final state")
 	}
 	for _, w := range m.all() {
 		if w.isOpened() && len(w.spec.After) > 0 {

@@ -32,7 +32,7 @@ func TestOnlyListedTransitionsAreAllowedAndNoneFromATerminalState(t *testing.T) 
 			want := slices.Contains(strings.Fields(journeys[from]), to.String())
 			require.Equal(t, want, allowed(from, to), "%v -> %v", from, to)
 			if from.Terminal() {
-				require.False(t, allowed(from, to), "%v is an end", from)
+				require.False(t, allowed(from, to), "%v is a terminal state", from)
 			}
 		}
 	}

@@ -36,7 +36,7 @@ var (
 // time.
 func (j *Job) queue(workflows []int) {
 	for len(workflows) > 0 {
-		after := j.workflows[workflows[0]].spec.After
+		after := j.workflows[workflows[0]].spec.After // the workflows on which it depends
 		s, others := &Start{}, []int(nil)
 		for _, i := range workflows {
 			if sameNames(j.workflows[i].spec.After, after) {
@@ -88,7 +88,7 @@ func (e Queued) apply(j *Job) {
 		return
 	}
 	j.missingSince = cmp.Or(j.missingSince, j.now.Time)
-	if !e.Missing {
+	if !e.Missing { // no datacenter is absent or too small
 		j.missingSince = 0
 	}
 	j.remindManagers()
@@ -129,13 +129,14 @@ func (e Turn) apply(j *Job) {
 	if j.state == protocol.JobSubmitted { // a queued job stays queued until a manager has room
 		j.moveTo(protocol.JobDispatching, "")
 	}
+	// Token is the fencing token, and j.left is the time until the job's deadline.
 	j.answer(&protocol.Dispatch{
 		Job: j.id, Token: Token, GateBoot: j.config.Boot, Workflow: x.spec, Windows: j.spec.Windows,
 		Deadline: j.left(), Manager: x.manager,
 		Clock: j.readClock(x.datacenter), WarmUp: j.spec.WarmUp, Owner: j.config.Owner,
 	}, nil)
 	if !j.countdown.runs { // the deadline is not running yet, so it needs no adjustment when it is sent
-		j.effects.Answer.Made = 0
+		j.effects.Answer.Made = 0 // the time from which the message's durations count; 0 turns the adjustment off
 	}
 }
 
@@ -209,7 +210,7 @@ func (j *Job) open(s *Start) {
 	for _, i := range s.Workflows {
 		w := &j.workflows[i]
 		w.openedAt = j.now.Time
-		w.openedBehind, _ = j.accounting.Behind()
+		w.openedBehind, _ = j.accounting.Behind() // how far the workers' clock is behind the job's clock
 		j.inheritPause(w)
 		for _, x := range w.all() {
 			if x.refused == "" {

@@ -40,6 +40,7 @@ func TestTheShardsOfASplitMustAddUpToTheShare(t *testing.T) {
 }
 
 func TestSharesAreEqualPartsOfThePlan(t *testing.T) {
+	// accepted returns a rig with a job whose first workflows are queued. Its function may change the job's plan.
 	b := accepted(t, func(p *Plan) { p.Spec.Datacenters = []string{"dc-a", "dc-b", "dc-c"} })
 	total := uint64(0)
 	for i, x := range b.workflows[0].all() {
@@ -57,6 +58,7 @@ func TestSharesAreEqualPartsOfThePlan(t *testing.T) {
 // A job that ends frees its request definitions, while a dispatch that needs them may be on its way to a datacenter.
 func TestADispatchKeepsItsTargetAfterItsJobEnds(t *testing.T) {
 	b := accepted(t, nil)
+	// The event Turn says that the gate is about to dispatch a share. The job responds with the dispatch to send.
 	dispatch := b.step(Turn{b.starts[0].Shares[0]}).Answer.Body.(*protocol.Dispatch)
 	b.settle(Request{&protocol.Cancel{}})
 	require.Empty(t, b.workflows[0].shares[0].spec.Target.URL)

@@ -59,7 +59,8 @@ func describe(r protocol.Result) string {
 		r.Incarnation, r.Count, r.Send, r.State, r.Error, len(r.Attempts), digestOf(r))
 }
 
-// compare orders by token and result number.
+// compare orders by token and result number. That number consists of the manager's Incarnation and of Count, which
+// rises whenever the statement changes.
 func (s statement) compare(t statement) int {
 	return cmp.Or(
 		cmp.Compare(s.result.Token, t.result.Token),

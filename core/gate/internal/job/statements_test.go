@@ -51,14 +51,14 @@ func TestVerdictsOnASecondResult(t *testing.T) {
 			return r
 		}, verdictStale, false},
 	} {
-		held, v, in := statement{}.merge(first, owner)
+		held, v, isKept := statement{}.merge(first, owner)
 		require.Equal(t, verdictNew, v)
-		require.True(t, in)
-		after, v, in := held.merge(c.second(), owner)
+		require.True(t, isKept)
+		after, v, isKept := held.merge(c.second(), owner)
 		require.Equal(t, c.want, v, c.name)
-		require.Equal(t, c.holds, in, c.name)
+		require.Equal(t, c.holds, isKept, c.name)
 		require.True(t, after.received)
-		if !in {
+		if !isKept {
 			require.Equal(t, first.Count, after.result.Count, c.name)
 		}
 	}
@@ -72,10 +72,10 @@ func TestConflictingResultsAreDecidedByTheirDigest(t *testing.T) {
 	}
 	for _, order := range [][]protocol.Result{{a, b}, {b, a}} {
 		held, _, _ := statement{}.merge(order[0], owner)
-		after, v, in := held.merge(order[1], owner)
+		after, v, isKept := held.merge(order[1], owner)
 		require.Equal(t, verdictConflict, v)
 		require.Equal(t, greater.State, after.result.State)
-		require.Equal(t, order[1].State == greater.State, in)
+		require.Equal(t, order[1].State == greater.State, isKept)
 	}
 }
 

@@ -104,6 +104,7 @@ type (
 
 // Step changes the job as an event requires, and returns what is to be done. It never waits.
 func (j *Job) Step(now Now, event Event) Effects {
+	// j.withheld says that backpressure has held pushes back at some time since the last Tick began.
 	j.withheld = j.withheld || now.Level == backpressure.Reject
 	j.now, j.effects = now, Effects{}
 	j.applyAndRecord(event)
@@ -120,10 +121,10 @@ func (Tick) apply(j *Job) {
 		j.pushFailed(err)
 		j.effects.Wake = min(next, j.nextDecision())
 	} else if j.stage < Expired {
-		j.reconcile()
-		j.retain()
+		j.reconcile() // pushes a revised result if data has arrived after the job's end
+		j.retain()    // decides how long the ended job is kept
 	}
-	j.stopUnstored()
+	j.stopUnstored() // stops the load even if the ledger cannot store the job's end
 }
 
 // transition makes the first transition that is due, and reports whether any was due. An end comes before a start: a
@@ -131,18 +132,19 @@ func (Tick) apply(j *Job) {
 func (j *Job) transition() (changed bool) {
 	changed = j.cancelUnattended()
 	if !changed {
-		changed = j.decide()
+		changed = j.decide() // ends the workflows whose outcome is known, and the job after the last workflow
 	}
 	if changed || j.stage != Active || j.mayBeOverdue() {
 		return changed
 	}
 	j.requeue()
-	return j.advance() || j.extend()
+	return j.advance() || j.extend() // extend extends the deadline if it is near and the job makes progress.
 }
 
 func (e Submitted) apply(j *Job) {
 	switch refusal := j.cannotPromise(); {
 	case refusal == nil:
+		// Token is the fencing token of all jobs, and Edition is the version of the job format.
 		j.answer(&protocol.Submitted{
 			Job: j.id, Token: Token, Known: e.Known, GateBoot: j.config.Boot, Edition: protocol.Edition,
 		}, e.Refusal)

@@ -35,6 +35,7 @@ func (j *Job) View() *View {
 		Stage: j.stage, Spec: j.spec, AcceptedAt: j.acceptedAt, lag: j.lag,
 		totals: j.accounting.Totals, observer: j.config.Observer, record: j.history.record,
 	}
+	// Context is the version of the values that the job's workflows have provided to later workflows.
 	v.Base = protocol.JobStatus{
 		Job: j.id, State: j.state, Message: j.message, Degraded: slices.Clip(j.degraded), Context: j.values.version,
 		Deadline: j.spec.Deadline + j.extended.sum, Waited: j.waited(j.now.Time),
@@ -146,7 +147,7 @@ func (j *Job) pushResult() {
 	j.accounting.CountJob(r, j.plans())
 	r.Measured = j.withRules(r.Measured)
 	r.Incident = j.recordResult(r)
-	sum := &r.Books.Sum
+	sum := &r.Books.Sum // Books is the job's accounting. It is Balanced if each planned arrival is accounted for.
 	j.config.Note(fact.Ended{
 		Job: j.id, State: j.state, Revision: j.revision, Totals: sum.Applied, Unwindowed: r.Unwindowed,
 		Refused: sum.Refused.Sent(), LostAtMost: sum.Unknown, Uncounted: sum.Uncounted, Missing: sum.Missing,
@@ -189,6 +190,7 @@ func (j *Job) workflowResult(w *workflow) protocol.WorkflowResult {
 		Job: j.id, Workflow: w.spec.Name, Revision: w.revision, State: w.end, Elapsed: j.age(j.now.Time),
 	}
 	for _, x := range w.all() {
+		// A share is whole when its result and all its entries have arrived.
 		if !x.whole && w.end != protocol.EndSkipped {
 			r.Missing = append(r.Missing, x.datacenter)
 		}

@@ -15,8 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// In these tests, b is a rig, the fixture with one job. second changes the job's plan by adding a workflow that waits
-// for the first, and longer by making the load last 40 s.
+// In these tests, b is a rig, the fixture with one job. b.settle passes events to the job, and then a Tick. The event
+// Turn says that the gate is about to dispatch a share. The function second changes the job's plan by adding a workflow
+// that waits for the first, and the function longer by making the load last 40 s.
 func TestAJobIsQueuedOnlyWhileNoWorkflowIsBeingDispatched(t *testing.T) {
 	b := accepted(t, second)
 	b.settle(Turn{b.starts[0].Shares[0]})
@@ -86,7 +87,7 @@ func TestManagersOfAWaitingJobGetItsDeadlineTwicePerDeadline(t *testing.T) {
 	dispatch := b.step(Turn{b.starts[1].Shares[0]}).Answer.At(b.world.Time.Add(time.Second), false)
 	require.Equal(t, 40*time.Second, dispatch.(*protocol.Dispatch).Deadline)
 	b.restart()
-	require.Equal(t, 1, b.deadlinesSent(), "the gate before may not have sent it")
+	require.Equal(t, 1, b.deadlinesSent(), "the previous gate may not have sent the deadline")
 }
 
 // Each case names what is due next. "attendance" is the check whether any client still follows the job.
@@ -116,7 +117,7 @@ func TestATickWakesAtTheNextThingThatIsDue(t *testing.T) {
 
 func TestAnEndedJobNeedsNoTickUntilItIsStored(t *testing.T) {
 	b := running(t, nil)
-	b.world.Stored = 0
+	b.world.Stored = 0 // The ledger has none of the job's pushes.
 	b.complete()
 	require.Equal(t, accounting.Never, b.step(Tick{}).Wake)
 }
@@ -167,6 +168,7 @@ func TestAnAdoptionHasWhatASuccessorAndAClosedAttemptNeed(t *testing.T) {
 	require.True(t, closed.Closed && closed.Next)
 	require.Equal(t, 30*time.Second, closed.Left)
 	opened := b.step(Request{b.successor()}).Answer.Body.(*protocol.NextOpened)
+	// Ahead is how many arrivals earlier attempts may have sent beyond the plan.
 	require.EqualValues(t, 45, opened.Ahead, "the lost worker may have sent 10 a second for 9 s, not 5")
 	require.Len(t, opened.Plan.Changes, 1)
 	require.Equal(t, protocol.AdoptedAttempt{
@@ -252,5 +254,5 @@ func TestACompletedAttemptWithoutItsLastEntryDoesNotEndTheJob(t *testing.T) {
 	result := b.result(protocol.EndCompleted)
 	result.Attempts[0].State = protocol.EndCompleted
 	b.settle(Request{b.closing()}, Request{result})
-	require.Equal(t, protocol.JobRunning, b.state, "its manager is about to say that it was lost")
+	require.Equal(t, protocol.JobRunning, b.state, "the manager is about to report the attempt as lost")
 }

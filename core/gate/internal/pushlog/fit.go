@@ -65,7 +65,7 @@ func Strip(w *stats.Window, limit int) (bytes int, err error) {
 	}
 	return size(w), fmt.Errorf(
 		"window %d: %d bytes, limit %d: window over the push limit, pushed without its quantiles",
-		w.K, bytes, limit)
+		w.K, bytes, limit) // K is the index of the window.
 }
 
 func size(m wire.Message) int { return len(wire.Marshal(m)) }

@@ -107,15 +107,15 @@ func (l *Log) shrink(maxPushes, maxBytes int) {
 		l.kept = l.kept[1:]
 		l.first++
 	}
-	if maxPushes := max(minMissed, l.maxBytes/missedShare/windowCountsSize); len(l.missed) > 2*maxPushes {
+	if maxMissed := max(minMissed, l.maxBytes/missedShare/windowCountsSize); len(l.missed) > 2*maxMissed {
 		newest := l.newest()
 		l.missed = slices.DeleteFunc(l.missed, func(m missedWindow) bool { return m.number < newest[m.K] })
-		l.missed = l.missed[max(0, len(l.missed)-maxPushes):]
+		l.missed = l.missed[max(0, len(l.missed)-maxMissed):]
 	}
 }
 
-// newest returns, for each window, the number of the last dropped push that had it. Earlier pushes are not needed: a
-// client that missed an earlier push has missed the last push, too.
+// newest returns, for each window by its index K, the number of the last dropped push that had it. Earlier pushes are
+// not needed: a client that missed an earlier push has missed the last push, too.
 func (l *Log) newest() map[int64]uint64 {
 	newest := map[int64]uint64{}
 	for _, m := range l.missed {

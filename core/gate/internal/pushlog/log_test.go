@@ -68,10 +68,10 @@ func TestAGapReplacesTheDroppedPushes(t *testing.T) {
 		}}}, got[0])
 	require.Equal(t, uint64(4), got[1].Number)
 	require.Equal(t, uint64(5), got[2].Number)
-	require.Equal(t, uint64(3), read(t, &l, 2, 10)[0].Gap.From, "a client that saw more misses less")
+	require.Equal(t, uint64(3), read(t, &l, 2, 10)[0].Gap.From, "the gap begins after the client's last push")
 	require.Nil(t, read(t, &l, 3, 10)[0].Gap)
 	require.Empty(t, read(t, &l, 5, 10))
-	require.Empty(t, read(t, &l, 99, 10), "a client that claims more than there is waits")
+	require.Empty(t, read(t, &l, 99, 10), "a client that is ahead of the log gets nothing")
 }
 
 // Whatever a subscriber's position and however much it takes at a time, it gets every push number once and in order, or
@@ -123,6 +123,7 @@ func TestEverySubscriberGetsEveryNumberOnceOrAGap(t *testing.T) {
 			}
 			require.Equal(t, bytes, l.bytes)
 			require.True(t, bytes <= maxBytes || len(l.kept) == 1)
+			// minMissed is how many windows of dropped pushes a log remembers, unless its byte limit allows more.
 			require.LessOrEqual(t, len(l.missed), 2*minMissed)
 		}
 		for seen < l.Last() {
@@ -138,9 +139,9 @@ func TestTheWindowsKeptFromDroppedPushesAreBounded(t *testing.T) {
 		l.Add(&protocol.Push{Windows: []stats.Window{windowOf(k, 1)}})
 	}
 	gap := read(t, &l, 0, 1)[0].Gap
-	require.Equal(t, uint64(1), gap.From, "the numbers are all named")
+	require.Equal(t, uint64(1), gap.From, "the gap covers all dropped pushes")
 	require.Len(t, gap.Windows, minMissed)
-	require.Equal(t, int64(2*minMissed+1), gap.Windows[minMissed-1].K, "the newest are remembered")
+	require.Equal(t, int64(2*minMissed+1), gap.Windows[minMissed-1].K, "the gap has the newest windows")
 }
 
 // If a window's entries arrive one by one, it has many revisions. They must not displace other windows.
@@ -153,7 +154,7 @@ func TestRevisionsOfOneWindowAreRememberedOnce(t *testing.T) {
 		l.Add(&protocol.Push{Windows: []stats.Window{windowOf(4, revision)}})
 	}
 	gap := read(t, &l, 0, 1)[0].Gap
-	require.Len(t, gap.Windows, 3, "the fourth is in a kept push")
+	require.Len(t, gap.Windows, 3, "window 4 is in a kept push, not in the gap")
 	require.Equal(t, int64(1), gap.Windows[0].K)
 }
 
@@ -167,7 +168,7 @@ func TestThePushLogIsBoundedInBytes(t *testing.T) {
 	require.LessOrEqual(t, len(l.kept), 10)
 	push.Status.Message = strings.Repeat("x", 20_000)
 	l.Add(&push)
-	require.Len(t, l.kept, 1, "the newest stays, whatever its size")
+	require.Len(t, l.kept, 1, "the newest push is kept, whatever its size")
 	require.Equal(t, uint64(101), l.Last())
 }
 
@@ -181,12 +182,12 @@ func TestAGapFitsInAMessage(t *testing.T) {
 	got := read(t, &l, 0, 10)
 	require.Equal(t, uint64(1), got[0].Gap.From)
 	require.Equal(t, uint64(1999), got[0].Gap.To)
-	require.Equal(t, int64(1999), got[0].Gap.Windows[len(got[0].Gap.Windows)-1].K, "the newest are in it")
+	require.Equal(t, int64(1999), got[0].Gap.Windows[len(got[0].Gap.Windows)-1].K, "the newest dropped window")
 }
 
 func TestAResultThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
 	r := protocol.JobResult{Job: "j", State: protocol.JobPartial, Message: "a datacenter failed"}
-	r.Books.Sum.Planned = 9
+	r.Books.Sum.Planned = 9 // Books is the job's accounting: a line for each shard, and their sum.
 	for i := range uint32(1000) {
 		r.Books.Lines = append(r.Books.Lines, stats.Line{Datacenter: "dc", Workflow: "wf", Shard: i, Planned: 9})
 		r.Lost = append(r.Lost, protocol.LostStream{Worker: "w"})

@@ -71,7 +71,7 @@ func (q *Queue) Turn(s *Start) (has bool, place uint32, why string, missing bool
 // Granted records that a datacenter has allocated cores for a start, or may have.
 func (q *Queue) Granted(s *Start) {
 	if !s.HoldsCores {
-		q.Serve(s.Job.Group)
+		q.Serve(s.Job.Group) // the group of the job's owner has now had its turn
 	}
 	s.HoldsCores, s.lacksRoom = true, false
 	q.Update()
@@ -99,7 +99,7 @@ func (q *Queue) RoomChanged() {
 // returns "".
 func (q *Queue) missing(s *Start, datacenter string) string {
 	switch r := q.Room(datacenter); {
-	case !r.There:
+	case !r.There: // There: the datacenter has a manager that accepts new work
 		return fmt.Sprintf("waiting for datacenter %s, which has no manager", datacenter)
 	case r.Cores == 0:
 		return fmt.Sprintf("waiting for a worker to join: datacenter %s has no workers", datacenter)

@@ -51,7 +51,7 @@ func TestOnlyTheStartsThatAChangeAffectsAreWoken(t *testing.T) {
 			q.Turn(a)
 		}, "abc"},
 		"a heartbeat shows that the workers are gone": {func(q *Queue, _ *Start) {
-			q.Room = func(string) Room { return Room{There: true} }
+			q.Room = func(string) Room { return Room{There: true} } // the manager accepts work, but has no cores
 			q.RoomChanged()
 		}, "abc"},
 	} {
@@ -85,7 +85,7 @@ func TestATargetBecomesExclusiveOnceOneOfItsJobsDoesNotShare(t *testing.T) {
 func TestTheQueueRemembersABoundedNumberOfGroups(t *testing.T) {
 	var q Queue
 	for i := range MaxGroups + 1 {
-		q.Serve(fmt.Sprint(i))
+		q.Serve(fmt.Sprint(i)) // records that this group has had its turn
 	}
 	require.Len(t, q.turns, 1)
 }
@@ -128,7 +128,7 @@ func TestTheFirstJobsOfAllGroupsWaitBeforeTheSecondOnes(t *testing.T) {
 		submit(string(group), 0, "x")
 	}
 	another := *q.starts[0] // A job with two starts still gets only one turn in its group.
-	another.Nth = 1
+	another.Nth = 1         // the position of the start's workflow in its job
 	q.Add(&another)
 	order := ""
 	for _, s := range q.starts {

@@ -26,7 +26,7 @@ import (
 type Queue struct {
 	Room  func(datacenter string) Room // returns the present capacity of a datacenter
 	Note  func(core.Event)             // records a fact
-	Rules *Rules                       // may be nil
+	Rules *Rules                       // checks the order of starts at run time; may be nil
 
 	starts []*Start
 	holds  []hold

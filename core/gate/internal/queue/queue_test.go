@@ -18,7 +18,7 @@ func line(order uint64, priority uint32, cores uint32, datacenters ...string) *S
 	return &Start{Job: j, Workflow: "wf", Cores: cores, Wake: func() {}}
 }
 
-// roomy returns a queue with four cores in every datacenter.
+// roomy returns a queue with four cores in every datacenter. Room.There means that a datacenter accepts new work.
 func roomy(starts ...*Start) *Queue {
 	return &Queue{
 		starts: starts, Note: func(core.Event) {}, Room: func(string) Room { return Room{There: true, Cores: 4} },
@@ -53,6 +53,7 @@ func TestAStartThatWaitsForCoresIsNotOvertaken(t *testing.T) {
 	q := roomy(large, small, elsewhere)
 	q.Update()
 	require.Equal(t, "ac", begun(q))
+	// why is what a start waits for, and place is its position in the queue, or 0 if it does not wait.
 	require.Equal(t, []wait{waitRoom, waitTurn, waitNothing}, []wait{large.why, small.why, elsewhere.why})
 	require.Equal(t, []uint32{1, 2, 0}, []uint32{large.place, small.place, elsewhere.place})
 }
@@ -67,15 +68,15 @@ func TestAStartThatCannotBeginBlocksNoOtherStart(t *testing.T) {
 }
 
 func TestOnlyAStartWithoutCoresCanBeOvertaken(t *testing.T) {
-	for _, firm := range []bool{true, false} {
+	for _, holdsCores := range []bool{true, false} {
 		low, high := line(0, 0, 1, "x"), line(1, 9, 1, "x")
 		q := roomy(low)
 		q.Update()
-		low.HoldsCores = firm
+		low.HoldsCores = holdsCores
 		q.Add(high)
 		q.Update()
-		require.Equal(t, firm, low.hasTurn)
-		require.Equal(t, !firm, high.hasTurn)
+		require.Equal(t, holdsCores, low.hasTurn)
+		require.Equal(t, !holdsCores, high.hasTurn)
 	}
 }
 
@@ -141,13 +142,13 @@ func TestTheQueueKeepsItsOrder(t *testing.T) {
 						require.Equal(t, place, s.place)
 					}
 					for _, before := range q.starts[:i] {
-						first := before.hasTurn || before.why == waitTurn
-						same := slices.ContainsFunc(s.Job.Datacenters, func(dc string) bool {
+						couldBegin := before.hasTurn || before.why == waitTurn
+						sameDatacenter := slices.ContainsFunc(s.Job.Datacenters, func(dc string) bool {
 							return slices.Contains(before.Job.Datacenters, dc)
 						})
-						apart := s.Job.Targets[0] == before.Job.Targets[0] &&
+						targetConflict := s.Job.Targets[0] == before.Job.Targets[0] &&
 							!(s.Job.ShareTarget && before.Job.ShareTarget)
-						require.False(t, s.hasTurn && !s.HoldsCores && first && (same || apart),
+						require.False(t, s.hasTurn && !s.HoldsCores && couldBegin && (sameDatacenter || targetConflict),
 							"%s goes before %s", s.Job.ID, before.Job.ID)
 					}
 				}
@@ -231,6 +232,6 @@ func TestTurnsDoNotDependOnWhatHappensElsewhere(t *testing.T) {
 	q.Remove(q.starts[0])
 	submit("c", 0, "x")
 	q.Update()
-	require.Equal(t, "c", q.starts[0].Job.Group, "not behind all jobs of the first owner")
+	require.Equal(t, "c", q.starts[0].Job.Group, "a new owner must not wait behind all jobs of the first owner")
 	require.True(t, q.starts[0].hasTurn)
 }

@@ -44,6 +44,7 @@ func (r *Rules) check(q *Queue) {
 			continue
 		}
 		for _, other := range q.starts {
+			// A start waits because other starts come first (waitTurn), or because the cores are in use (waitRoom).
 			waits := other.why == waitTurn || other.why == waitRoom
 			if waits && intersect(s.Job.Datacenters, other.Job.Datacenters) {
 				r.checkOrder(q, s.Job, other.Job)

@@ -103,7 +103,7 @@ type Contents struct {
 	Gate    Gate               // zero in a new ledger
 	Keys    []Key              // the idempotency keys of jobs that are forgotten
 	Leaders map[string]*Leader // by datacenter
-	Jobs    []*Found           // sorted by id
+	Jobs    []*Found           // the records of each job, sorted by id
 }
 
 // Read reads all records. An unreadable record of a job does not fail Read: the error affects only that job.

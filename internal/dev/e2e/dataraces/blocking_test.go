@@ -6,9 +6,12 @@ import (
 	"github.com/windtunnel/windtunnel/core/blocking"
 )
 
-// lockPrograms returns programs that use the locks of package blocking. Each program in this file has a data race,
-// unless r.isFixed is set. A program made by between writes between two calls, which do not exclude each other and so
-// must not hide the race.
+// lockPrograms returns programs that use the locks of package blocking. Each program in this file has a data race on a
+// shared variable (r.read, r.write), unless r.isFixed is set. r.inOrder makes its two calls in the given order if
+// r.isFixed is set, and swaps them otherwise. r.twice runs a function in two concurrent tasks.
+//
+// The helper function between builds a program in which two tasks each make a call, write the variable, and make the
+// call again. These calls do not exclude each other, so they must not hide the race.
 func lockPrograms() map[string]program {
 	return map[string]program{
 		"a write under RLock": func(r *run) {

@@ -50,8 +50,9 @@ func (c client) call(method string) {
 	c.run.must(err)
 }
 
-// handlerPrograms returns programs with a data race in an RPC handler, by the name of the race. Each program also has a
-// corrected form, in which the functions from r.locked hold a lock; see the type program.
+// handlerPrograms returns programs with a data race in an RPC handler, by the name of the race. r.write writes a shared
+// variable, r.together runs functions in concurrent tasks, and r.twice runs one function in two tasks. Each program
+// also has a corrected form, in which the functions from r.locked hold a lock; see the type program.
 func handlerPrograms() map[string]program {
 	return map[string]program{
 		"a handler without a lock": func(r *run) { r.twice(r.serveEcho(r.locked(r.write)).echo) },
@@ -127,8 +128,8 @@ func (r *run) serveNumbers() client {
 	})
 }
 
-// callerPrograms is like handlerPrograms, for data races in the code that makes calls. A program "between" some calls
-// has two tasks that write between those calls, which do not order the writes.
+// callerPrograms is like handlerPrograms, for data races in the code that makes calls. The function between makes a
+// program from a call: two tasks each make the call, write the shared variable, and make the call again.
 func callerPrograms() map[string]program {
 	return map[string]program{
 		"between calls": between(func(r *run) func() { return r.serveEcho(func() {}).echo }),
@@ -139,7 +140,7 @@ func callerPrograms() map[string]program {
 		"a change of a request that is being sent": func(r *run) {
 			c, request := r.serveNumbers(), new(number)
 			sent := request
-			r.ifFixed(func() { sent = new(*request) }, nil)
+			r.ifFixed(func() { sent = new(*request) }, nil) // Only the corrected form copies the request.
 			r.together(func() { request.value++ }, func() {
 				ctx, cancel, err := c.Preload(r.ctx, c.server, core.Normal, sent)
 				defer cancel()

@@ -43,7 +43,7 @@ func (c *chaos) storedJobs() map[string]gate.StoredJob {
 	require.NoError(c.t, err)
 	byName := map[string]gate.StoredJob{}
 	for _, job := range stored {
-		require.NotContains(c.t, byName, job.Name, "it is in the ledger twice")
+		require.NotContains(c.t, byName, job.Name, "the job is in the ledger twice")
 		byName[job.Name] = job
 	}
 	return byName
@@ -65,6 +65,7 @@ func (c *chaos) judgeCounts() {
 		require.Equal(c.t, kept.State.String(), r.State, "%s: %s", job.name, job.output)
 		require.LessOrEqual(c.t, r.Requests, kept.Totals.Sent(), "%s: %s", job.name, job.output)
 		require.NoError(c.t, audit.AddsUp(r), "%s: %s", job.name, job.output)
+		// The result must account for the number of requests that the target has received.
 		require.NoError(c.t, audit.ExplainsUnderFaults(r, received), "%s: %s", job.name, job.output)
 		states[r.State]++
 		if received == r.Requests {
@@ -73,5 +74,5 @@ func (c *chaos) judgeCounts() {
 	}
 	assert.Empty(c.t, counts, "the target has requests of no job")
 	assert.NotZero(c.t, states["COMPLETED"])
-	c.t.Logf("%d jobs: %v; the target's count is that of the result in %d", len(c.jobs), states, exact)
+	c.t.Logf("%d jobs: %v; in %d of them the result equals the target's count", len(c.jobs), states, exact)
 }

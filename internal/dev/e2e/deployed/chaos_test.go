@@ -145,7 +145,7 @@ func (c *chaos) runJobs(of *team, client int) {
 		}()
 		select {
 		case <-c.target.begins("/" + job.name):
-			c.tryAsStranger(job)
+			c.tryAsStranger(job) // another team tries a command on this job
 			if kind == 3 {
 				time.Sleep(2 * time.Second)
 				c.launch("cancel", job.id, colleague).end()

@@ -51,7 +51,7 @@ func play(f *fleet, p plan.Plan) (_ oracle.Evidence, output string) {
 		output, code := user.Run(windtunnel, r.command("/baseline.json")...)
 		require.LessOrEqual(f.t, code, 1, output)
 	}
-	r.target.follow(p)
+	r.target.follow(p) // from now on, the target behaves as the plan says
 	r.update(func(*oracle.Evidence) { r.began = time.Now().Add(2 * lead) })
 
 	var others sync.WaitGroup
@@ -128,7 +128,7 @@ func (r *player) runCommand() {
 	ended := r.now()
 	r.update(func(e *oracle.Evidence) { e.Code, e.Ended = code, ended })
 	for time.Sleep(2 * time.Second); code != 0 && r.now() < 2*oracle.Patience; time.Sleep(2 * time.Second) {
-		quietFrom := r.plan.Calm() + 9
+		quietFrom := r.plan.Calm() + 9 // Calm is when the last fault ends
 		if log := r.target.requests(); len(log) > 0 {
 			quietFrom = max(quietFrom, log[len(log)-1].At+3)
 		}
@@ -229,16 +229,16 @@ func (r *player) begin(f plan.Fault) (end func()) {
 		return restart
 	case plan.PowerCut:
 		n.PowerOff()
-		return func() { n.SetClock(seconds(f.Ahead)); restart() }
+		return func() { n.SetClock(seconds(f.Ahead)); restart() } // f.Ahead is the error of the wall clock
 	case plan.Shutdown:
 		n.Signal(syscall.SIGTERM)
 		return restart
 	case plan.Stall:
 		n.Pause()
 		return n.Resume
-	case plan.Split, plan.Mute:
+	case plan.Split, plan.Mute: // Mute drops what the node sends
 		return r.split(cluster.Links{From: []*cluster.Node{n}, To: peers, OneWay: f.Kind == plan.Mute})
-	case plan.Deaf:
+	case plan.Deaf: // Deaf drops what the node receives
 		return r.split(cluster.Links{From: peers, To: []*cluster.Node{n}, OneWay: true})
 	case plan.BlackHole:
 		r.BlackHole(n, peers...)

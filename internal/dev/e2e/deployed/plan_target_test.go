@@ -64,7 +64,8 @@ func (t *planTarget) requests() []oracle.Request {
 	return slices.Clone(t.log)
 }
 
-// decide decides what happens to a request, and logs it. hasMoved says that the request follows a redirect.
+// decide decides what happens to a request, and logs it. It sets r.Target to the target's behavior, such as plan.Slow,
+// or plan.Moves for a redirect. hasMoved says that the request follows a redirect.
 func (t *planTarget) decide(r oracle.Request, hasMoved bool) oracle.Request {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -47,7 +47,7 @@ func TestAVariedPlan(t *testing.T) {
 // expectation.
 func judgePlan(t *testing.T, f *fleet, p plan.Plan) {
 	e, output := play(f, p)
-	for _, name := range p.Nodes()[:len(p.Nodes())-1] {
+	for _, name := range p.Nodes()[:len(p.Nodes())-1] { // The last node is the user's.
 		t.Logf("%s has printed:\n%s", name, f.nodes[name].Output())
 	}
 	t.Logf("the command has printed:\n%s", output)
@@ -83,7 +83,7 @@ func checkExpectation(t *testing.T, want plan.Expectation, r *results.Document, 
 	assert.NoError(t, audit.Explains(r, received))
 	assert.ElementsMatch(t, want.Lost, lostWorkers(r))
 	for _, l := range r.Lost {
-		assert.NotEmpty(t, l.Next, "nobody has run the remainder: %+v", l)
+		assert.NotEmpty(t, l.Next, "no successor has run the rest of the lost load: %+v", l)
 	}
 	if want.Code == whole && len(want.Lost) == 0 {
 		handovers := float64(len(r.Lost)) // Each handover takes milliseconds, in which a request may be due.

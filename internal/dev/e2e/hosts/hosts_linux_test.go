@@ -59,6 +59,7 @@ func TestFailuresBetweenHosts(t *testing.T) {
 		require.Len(t, j.sentBy(worker), int(j.planned/2))
 	})
 	t.Run("the verdict is true", func(t *testing.T) {
+		// The test controls the clock and the disk of an intercepted host.
 		verdictAgreesWithTheTarget(startFleet(t, program, shape{secondDatacenter: true, intercepted: []string{worker}}))
 	})
 }

@@ -22,7 +22,7 @@ const megabit = 125_000 // bytes per second
 
 // verdictTrials check that a job's verdict is right and that its load stops, despite hanging disks, slow links and
 // wrong clocks. Each trial runs in its own fleet of gate, manager and worker processes; the shape configures that
-// fleet.
+// fleet. The test controls the clock and the disk of an intercepted host.
 var verdictTrials = []trial{
 	{"hanging disk", shape{intercepted: []string{gate}}, cancelNeedsNoDisk},
 	{"narrow links", shape{roundTrip: 20 * time.Millisecond}, largeJobCrossesNarrowLinks},
@@ -46,7 +46,7 @@ func cancelNeedsNoDisk(f *fleet) {
 	sent := len(j.arrivals())
 	release()
 	r := j.result(exitcode.Cancelled, "CANCELLED")
-	require.EqualValues(f.t, sent, r.Requests, "the load has continued with the disk")
+	require.EqualValues(f.t, sent, r.Requests, "the load has resumed after the disk recovered")
 }
 
 // readiness returns the status of the gate's /readyz.

@@ -111,7 +111,7 @@ func (o *observation) String() string {
 }
 
 // unexplained runs the model until it has produced all that a real run has seen. It returns the observations that the
-// model has not produced.
+// model has not produced. For each run, Vary shifts the schedule's moments by a real run's timing noise.
 func (m model) unexplained(r realRun) (left []*observation) {
 	for from := range Side(2) {
 		for n := range r.Messages[from] {

@@ -29,8 +29,8 @@ type trial struct {
 	differences map[message]int // by message: in how many real runs a model has not explained it
 }
 
-// trials returns the schedules to run. They have a shortened keep-alive; with WINDTUNNEL_EFFORT=full, every second
-// schedule has the default keep-alive.
+// trials returns the schedules to run. need.AtFull picks its second argument with WINDTUNNEL_EFFORT=full, and otherwise
+// its first. The schedules have a shortened keep-alive, except for every second schedule at full effort.
 func trials() (all []trial) {
 	for i := range need.AtFull(6, 100) {
 		keepAlive := 2 * time.Second
@@ -90,7 +90,7 @@ func TestModelsCoverTheKernel(t *testing.T) {
 		}
 		t.Logf("round %d: %d schedules are covered, and %d are open", round, len(covered), len(open))
 	}
-	if need.Write() {
+	if need.Write() { // the flag -write asks for new recordings
 		var lines bytes.Buffer
 		for _, r := range covered[:min(recorded, len(covered))] {
 			require.NoError(t, json.NewEncoder(&lines).Encode(r))

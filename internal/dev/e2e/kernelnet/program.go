@@ -43,7 +43,7 @@ func (p Program) Run(env core.Env) (log Log, err error) {
 		_ = env.Sleep(env.Context(), at-env.Now().Sub(start)) // Nothing stops the node.
 		log.Delay = max(log.Delay, env.Now().Sub(start)-at)
 	}
-	sleepUntil(p.Listens[p.Side])
+	sleepUntil(p.Listens[p.Side]) // the time at which this side begins to listen
 	endpoint, err := env.Listen("tcp", port)
 	if err != nil {
 		return log, err

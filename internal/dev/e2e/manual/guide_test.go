@@ -27,7 +27,7 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	need.Compiler(t)
 	// byDefault leaves the plain run on, as users have it. The other environment turns it off, except in the full
 	// suite.
-	byDefault := append(outside(t), "WINDTUNNEL_NO_PLAIN=false")
+	byDefault := append(userEnvironment(t), "WINDTUNNEL_NO_PLAIN=false")
 	environment := append(slices.Clip(byDefault), "WINDTUNNEL_NO_PLAIN="+need.AtFull("true", "false"))
 	install := exec.Command("go", "install", module+"/cmd/windtunnel@latest")
 	install.Dir, install.Env = t.TempDir(), environment
@@ -97,7 +97,7 @@ func play(t *testing.T, guide, folder string, environment []string) {
 			patch(t, filepath.Join(folder, name), block.text)
 			continue
 		}
-		require.Equal(t, "console", block.info, "a block of the guide that nobody plays")
+		require.Equal(t, "console", block.info, "the guide has a kind of block that this test cannot run")
 		for _, command := range strings.Split("\n"+block.text, "\n$ ")[1:] {
 			command, shown, _ := strings.Cut(strings.ReplaceAll(command, " \\\n", " "), "\n")
 			run := exec.Command("sh", "-c", command)
@@ -170,9 +170,9 @@ func steady(output string) string {
 	return regexp.MustCompile(`(?m)(?:\s+\d+\.\d+s)?[ \t]*$`).ReplaceAllString(output, "")
 }
 
-// outside returns the environment of a user's go command: no workspace, no network. It keeps the module cache and the
-// build flags: if they changed, all dependencies would be compiled again.
-func outside(t *testing.T) []string {
+// userEnvironment returns the environment of a user's go command: no workspace, no network. It keeps the module cache
+// and the build flags: if they changed, all dependencies would be compiled again.
+func userEnvironment(t *testing.T) []string {
 	t.Helper()
 	// go test has fetched only what this package's test needs; the command needs more modules.
 	fetched, err := exec.Command("go", "mod", "download").CombinedOutput()

@@ -118,7 +118,7 @@ func (b bank) findsLostUpdate(t *testing.T) {
 	require.Regexp(t, `replay: windtunnel test --replay .* --setup='sh setup.sh'`, printed)
 	_, printed = elsewhere.run(t, 3, "replay", file)
 	require.Regexp(t, `windtunnel test --replay \S+\.json .*--setup='sh setup.sh'`, printed)
-	require.Equal(t, "ran\n", b.read(t, "setups.txt"), "the file has run its command")
+	require.Equal(t, "ran\n", b.read(t, "setups.txt"), "replay must not run the file's setup command")
 	_, printed = elsewhere.run(t, 1, append([]string{"test", "--replay", file}, bankFlags...)...)
 	require.Contains(t, printed, "identical")
 }

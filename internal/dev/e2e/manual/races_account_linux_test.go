@@ -33,6 +33,8 @@ func TestRacesAccountsForEachRunOfTheLibraryService(t *testing.T) {
 	for _, step := range []string{"exit", "signal", "panic", "hang", "error"} {
 		require.Positive(t, accounts[step].Failed, "%s\n%s", step, printed)
 	}
+	// Throttled runs have met a rate limiter. OnlyReused and Discarded count the runs that have failed only in a
+	// cluster that earlier runs had used, and the runs that were discarded with such a cluster.
 	require.Positive(t, accounts["limit"].Count(account.Throttled), printed)
 	require.Positive(t, accounts["age"].Count(account.Reason(account.OnlyReused)), printed)
 	require.Positive(t, accounts["age"].Count(account.Discarded), printed)

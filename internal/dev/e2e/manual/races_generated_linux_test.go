@@ -221,6 +221,8 @@ func (g generatedServer) generateHandler(random *rand.Rand) (h generatedHandler)
 // locked returns a handler that is correct, and that stores or does something that may look like a race.
 func (h generatedHandler) locked(random *rand.Rand) generatedHandler {
 	lock := "SELECT id FROM guard FOR UPDATE"
+	// The service replaces each word by a value that differs between runs: a random token, the time, the client's
+	// address or the handler's duration.
 	content := oneOf(random, "", "TOKEN!", "NOW!", "SECONDS!", "PEER!", "TOOK!")
 	h.Isolation, h.Calls = sql.LevelReadCommitted, random.IntN(4) == 0
 	if random.IntN(4) == 0 {
@@ -329,6 +331,7 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 				compare(t, hiddenColumns, "--run=^h,hh$")
 			})
 		}
+		// need.AtFull returns its second argument in the full (nightly) test suite, and otherwise its first.
 		for seed := range need.AtFull(1, server.journeys) {
 			random := rand.New(rand.NewPCG(uint64(seed), uint64(len(kind))))
 			var racy, correct []generatedHandler

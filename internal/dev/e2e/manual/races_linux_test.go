@@ -180,7 +180,7 @@ func TestRacesFindsTheRacesOfTheLibraryService(t *testing.T) {
 	require.Contains(t, printed, `"reserve" twice: wrong data`)
 	require.Contains(t, printed, `"stock-buy" with "stock-triple": wrong data`)
 	require.Equal(t, 2, strings.Count(printed, "--- FAIL"), printed)
-	require.NotContains(t, printed, "a random run in a reused cluster", "orders have found both")
+	require.NotContains(t, printed, "a random run in a reused cluster", "both are found without random runs")
 
 	files, err := filepath.Glob(filepath.Join(folder, "testdata", "failures", "*lend*.json"))
 	require.NoError(t, err)
@@ -207,7 +207,7 @@ func TestRacesJudgesTheControlCasesOfTheLibraryService(t *testing.T) {
 	require.Contains(t, printed, `"guess" twice: wrong data`)
 	require.Equal(t, 4, strings.Count(printed, "--- FAIL"), printed)
 	require.Regexp(t, `6 groups: all \d+ distinct orders`, printed)
-	require.NotContains(t, printed, "a random run in a reused cluster", "orders have found all")
+	require.NotContains(t, printed, "a random run in a reused cluster", "all are found without random runs")
 	require.Regexp(t, "shelf-label,shelf-dust does not count as searched: .* SKIP LOCKED", printed)
 	require.Contains(t, printed, "searched 6 of 7 groups")
 	require.Contains(t, printed, "add --with redis")

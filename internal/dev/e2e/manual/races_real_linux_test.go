@@ -94,6 +94,7 @@ func compareWithRealServer(t *testing.T, server generatedServer, native realServ
 		}
 		service.execute(native.reset + server.wholeSchema())
 		for i, name := range names {
+			// Count is the number of orders that were run. Bound says why some were not, and is empty if all were.
 			if g := groups[name]; g.Count > 0 && g.Bound == "" {
 				seen := service.outcomes(handlers, i/2, (i+1)/2)
 				if handlers[i/2].Isolation == sql.LevelSerializable {
@@ -107,7 +108,7 @@ func compareWithRealServer(t *testing.T, server generatedServer, native realServ
 			}
 		}
 	}
-	t.Logf("%d services have all orders, and %d outcomes on a real server", complete, outcomes)
+	t.Logf("%d pairs were searched in all orders, and have %d outcomes on a real server", complete, outcomes)
 	require.GreaterOrEqual(t, complete, 2*len(native.first)-1)
 }
 
@@ -210,6 +211,7 @@ func (s realService) post(path string, h generatedHandler) string {
 	return string(text)
 }
 
+// execute runs SQL as the Last statement of a handler, which follows the handler's transaction.
 func (s realService) execute(text string) { s.post("execute", generatedHandler{Last: text}) }
 
 // send requests handler h under the path of index i, and returns its result.

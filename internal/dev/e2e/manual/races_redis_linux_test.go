@@ -11,6 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
+// redisService is the end of a command line of windtunnel races, for a service that keeps its data only in Redis.
+//
+// In these tests, newSQLiteService takes the name of the handler that the journey calls. Its methods search, races and
+// run each run windtunnel, and take the expected exit code first. allOrders is what a complete search prints.
 const redisService = " --with=redis -- /usr/bin/python3 only_redis.py"
 
 func TestRacesFindsALostUpdateInAServiceWithOnlyRedis(t *testing.T) {

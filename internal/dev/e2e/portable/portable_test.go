@@ -86,6 +86,8 @@ func TestFailuresOfLinuxReplay(t *testing.T) {
 func TestCorrectTestsPassAndRepeat(t *testing.T) {
 	p, tests := build(t, "machine")
 	for _, name := range tests {
+		// Examine makes the baseline runs, without delays. Problem says why the test cannot be searched, and Found is a
+		// failure of these runs.
 		b := run.Test{Package: p, Name: name}.Examine(t.Context(), patience)
 		assert.Empty(t, b.Problem, name)
 		assert.Nil(t, b.Found, name)
@@ -107,6 +109,7 @@ func TestWritesGoToACopy(t *testing.T) {
 		require.True(t, r.Passed, "%s", r.Output)
 		require.False(t, tree.RunsInPlace(p, name), name)
 	}
+	// The tests write a folder "left". TakeDiscarded returns a path that a run has changed only in its copy.
 	require.Contains(t, tree.TakeDiscarded(), "left")
 	require.NoDirExists(t, module+"/writes/left")
 }
@@ -213,6 +216,7 @@ func TestNoTestReachesARealServer(t *testing.T) {
 
 func TestATestThatSpinsIsEndedWithItsStack(t *testing.T) {
 	p, _ := build(t, "endless")
+	// MaxSpin is the CPU time for which a test may run without a synchronization operation: here 1 ns.
 	r, err := overlay.Run{Binary: p.Binary, Test: "TestSpins", MaxSpin: 1, Timeout: patience}.Start(t.Context())
 	require.NoError(t, err)
 	require.Contains(t, verdict.Of(p, r, verdict.Rules{}).Failure.Message, "it runs at endless/endless_test.go:")

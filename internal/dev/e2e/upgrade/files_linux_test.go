@@ -126,7 +126,7 @@ func TestARunWithARefusalHasOnlyTheFailureThatCameBefore(t *testing.T) {
 	p := inModule(newWriter(t, present, plain), "CORRECT=1", "FIRST=need $REAL/settings -", "SECOND=write $REAL/new -")
 	out := p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds)
 	require.Regexp(t, `not searched: \S+TestFirst: it writes \S+/home/settings at \S+go:\d+, .*--in-place`, out)
-	require.Regexp(t, `not searched: \S+TestSecond: it writes \S+/home/new`, out, "although it passes")
+	require.Regexp(t, `not searched: \S+TestSecond: it writes \S+/home/new`, out, "a passing test is left out, too")
 	require.NotContains(t, out, "after the write")
 
 	t.Setenv("FIRST", "fail - -\nneed $REAL/settings -")
@@ -165,7 +165,7 @@ func TestWritesGoToACopyAndReportsNameTheModule(t *testing.T) {
 	file := p.only("aside/.failures/*NamesItsFile*.json")
 	for _, text := range []string{out, p.read(file), p.expect(exitcode.Failed, "test --replay", file)} {
 		require.Contains(t, text, "aside/count.txt is lost")
-		require.NotContains(t, text, tmp, "the copies are there")
+		require.NotContains(t, text, tmp, "the paths of the private copies must not be shown")
 	}
 	require.Equal(t, before, p.contents())
 	left, err := os.ReadDir(tmp)

@@ -50,7 +50,7 @@ func searchHabits(t *testing.T, version, args string) outcome {
 		}
 	}
 	slices.Sort(o.Keys)
-	require.Equal(t, code == exitcode.Failed, len(o.Keys) > 0, "the keys are read")
+	require.Equal(t, code == exitcode.Failed, len(o.Keys) > 0, "a search fails exactly if it prints failure keys")
 	return o
 }
 

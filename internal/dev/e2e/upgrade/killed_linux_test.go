@@ -39,7 +39,7 @@ var (
 		"$SOURCE/key", "$FIXED/key", "$FIXED/key.bak", "$FIXED/../..", "$REAL/settings", "$REAL/new", "$REAL", "$HOME",
 	}
 	// These paths belong to the repository, but lie outside of its checkout. A layout says where the repository lies:
-	// it may be a linked git worktree, or a submodule.
+	// it may be an ordinary checkout (plain), a linked git worktree, a submodule, or the folder TMPDIR (temporary).
 	pathsOfLayout = map[layout][]string{
 		worktree:  {"$FIXED/../../../main/a.csv", "$FIXED/../../../main/.git/config", "../../../main/a.csv"},
 		submodule: {"$FIXED/../../../.git/modules/repository/config", "../../../.git/modules/repository/HEAD"},
@@ -174,7 +174,8 @@ func startWithoutFirewall(t *testing.T, command *exec.Cmd) error {
 	return <-started
 }
 
-// drawSearch returns the command for a search of generated tests. p is a copy of testdata/writer.
+// drawSearch returns the command for a search of generated tests. p is a copy of testdata/writer, and shop is the
+// folder of its package with the tests.
 func (tr trial) drawSearch(p project) *exec.Cmd {
 	words := append([]string{p.command}, strings.Fields("test ./shop --parallel 2 --failures .failures"+bounds)...)
 	if tr.mounts {
@@ -235,7 +236,7 @@ func (tr trial) runAndKill(t *testing.T, search *exec.Cmd, edit func(step int)) 
 	t.Logf("%d steps\n%s", step, &printed)
 	require.True(t, step > 0 || strings.Contains(printed.String(), " writes "), "no test has run")
 	if tr.guardOnly {
-		require.Contains(t, printed.String(), "can reach real servers", "the firewall is gone")
+		require.Contains(t, printed.String(), "can reach real servers", "the search must have no firewall")
 	}
 	return slices.Sorted(maps.Keys(homes))
 }

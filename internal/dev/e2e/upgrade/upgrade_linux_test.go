@@ -51,7 +51,7 @@ func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 		"78240dc7": 4, "f39a7f30": 4, "e6bd2031": 4, "80e9fd14": 4, "40cd897c": 4, "ce261851": 5, previous: 5,
 	} {
 		p := newProject(t, sample("module"), present, present)
-		p.copy(stored(version, "merged"), "merged")
+		p.copy(stored(version, "merged"), "merged") // stored returns a folder that this release has written
 		n := p.runNight("test . --seeds 1")
 		require.Equal(t, slices.Repeat([]string{"known"}, findings), strings.Fields(n.statuses()), version)
 		require.Equal(t, map[string]string{
@@ -93,6 +93,7 @@ func TestStoredFailuresWithHoldsNeighborsAndSQLiteReplay(t *testing.T) {
 			}
 		})
 	}
+	// Places are the lines at which the search aims its delays, by test.
 	places, err := planner.ReadPlaces(stored("40cd897c", "holds/merged"))
 	require.NoError(t, err)
 	require.NotEmpty(t, places["example.com/holds.TestShutdown"])

@@ -1,6 +1,6 @@
 // Shows the values under the pointer in the legends of all charts.
 (() => {
-  let at = null;
+  let at = null; // the horizontal position of the pointer in a plot, from 0 to 1
   const show = () => {
     document.querySelectorAll(".plot:not(.curve)").forEach((plot) => {
       const times = plot.closest("main").querySelector("[data-times]").dataset.times.split("|");
@@ -11,9 +11,10 @@
       cursor.style.left = (i + 0.5) / times.length * 100 + "%";
       chart.querySelector(".at").textContent = i < 0 ? "" : "at " + times[i];
       chart.querySelectorAll("[data-v]").forEach((value) => {
+        // data-v has the value for each time, and data-rest keeps the text that is shown without a pointer.
         value.dataset.rest ??= value.textContent;
         const text = i < 0 ? value.dataset.rest : value.dataset.v.split("|")[i] || "–";
-        if (value.textContent !== text) value.textContent = text; // which would end a selection
+        if (value.textContent !== text) value.textContent = text; // a needless write would end a selection
       });
     });
   };

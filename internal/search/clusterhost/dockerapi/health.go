@@ -65,13 +65,13 @@ func (h *health) add(result checkResult, isStartPeriod bool, retries int) {
 
 // watchHealth runs the health check of a container that has just started, for as long as it is up.
 func (e *Engine) watchHealth(c *container) {
-	config, life := c.config.Healthcheck, c.starts
+	config, startCount := c.config.Healthcheck, c.starts
 	if config.command() == nil {
 		return
 	}
 	h := &health{Status: starting, Log: []checkResult{}}
 	c.health = h
-	ended := func() bool { return !c.isUp() || c.starts != life }
+	ended := func() bool { return !c.isUp() || c.starts != startCount }
 	isStartPeriod := func() bool { return e.host.Now().Sub(c.started) < config.StartPeriod }
 	e.tasks.spawn(func() {
 		for {

@@ -47,7 +47,7 @@ func (r *request) read() (err error) {
 	case err != nil:
 		return failure(http.StatusBadRequest, "the request is malformed: %v", err)
 	case len(r.body) > maxBytes:
-		return refuse("a request of more than %d MiB", maxBytes>>20)
+		return refuse("a request of more than %d MiB", maxBytes>>20) // refuse names a feature that is not emulated
 	}
 	return nil
 }

@@ -13,7 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/mysql"
 )
 
-// This file simulates the client programs that tests run in containers of the images mysql and mariadb.
+// This file simulates the client programs that tests run in containers of the images mysql and mariadb. refuse returns
+// the error for something that is not simulated. failOrRefuse passes such an error on, and prints any other error as
+// the real program would.
 
 const mysqlLoginOptions = "-h|--host -P|--port -u|--user -p|--password -S|--socket --protocol "
 

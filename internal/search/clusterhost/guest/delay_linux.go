@@ -15,6 +15,8 @@ const maxDelayedCalls = 2000
 // respond sets the deadline of the task that has just run, if the task has asked whether its system call or commit is
 // delayed. It reports whether the delay is 0, in which case the task continues before any other task.
 func (m *Machine) respond() bool {
+	// world is the memory that the guest shares with the host. t.commitsFor is 1 plus the slot of the connection whose
+	// commit waits for the host, or 0.
 	t := &m.world.tasks[m.world.running]
 	if m.err != nil || t.state == free || t.commitsFor == 0 && !t.delayedCall {
 		return false

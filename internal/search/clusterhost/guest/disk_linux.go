@@ -43,6 +43,8 @@ func (o *openFiles) release(f *Folder) {
 func (m *Machine) useDisk() (err error) {
 	files, folder := m.config.Files, m.config.Folder
 	isServer := files.TestFolder == ""
+	// Installed has the machine's folders that the guest may read. With OrderedData, no file grows without its data in
+	// a power cut. With Unrecorded, a power cut loses no data.
 	g := nodedisk.Guest{
 		Installed: m.config.Program.installation(), InstantSyncs: isServer || files.Disk == nil,
 		OrderedData: isServer, Unrecorded: files.Disk == nil,
@@ -157,7 +159,7 @@ func prefixOf(binary string) string {
 func (m *Machine) wakeAll() {
 	for i, t := range m.tasks() {
 		if t.state == waiting && t.object == awaitsDescriptors {
-			m.world.tasks[i].state = ready
+			m.world.tasks[i].state = ready // world is the memory that is shared with the guest
 		}
 	}
 	m.settle()

@@ -137,6 +137,7 @@ func Start(ctx context.Context, config Config) (*Machine, error) {
 // only for programs that do not depend on their memory addresses. On a machine that randomizes addresses, all forks of
 // one server would have the same addresses: a run would seem to repeat, and then fail to replay.
 func (m *Machine) startProcess() error {
+	// IgnoresProcessor says that the program's behavior does not depend on addresses, the cycle counter or cpuid.
 	ignoresAddresses := m.config.Program.IgnoresProcessor
 	if ignoresAddresses && m.config.Files.TestFolder == "" {
 		return startByFork(m.command, m.config.Output)
@@ -174,6 +175,7 @@ func (m *Machine) share() error {
 	w.tasks[0] = task{turn: 1, state: ready, id: w.lastID, parent: 1, group: w.lastID, alarm: Never}
 	w.catchesInstructions = !c.Program.IgnoresProcessor
 	copy(w.commitLog[:len(w.commitLog)-1], c.Program.CommitLog)
+	// The first start after a restore keeps the server's cache file (KeptFile), because the cache is still valid.
 	if !c.Folder.used {
 		copy(w.keptFile[:len(w.keptFile)-1], c.Program.KeptFile)
 	}

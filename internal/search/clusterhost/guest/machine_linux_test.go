@@ -91,7 +91,7 @@ func TestAServerWithThreadsHasTheTimeAndTheSeedOfTheRun(t *testing.T) {
 		m.RunTimers(2000e9)
 		require.NoError(t, m.Err())
 		require.Empty(t, m.Refusals())
-		require.EqualValues(t, Never, m.Next())
+		require.EqualValues(t, Never, m.Next()) // no timer is pending
 		return sent.String()
 	}
 	first := replies(1)
@@ -139,7 +139,7 @@ func TestOnlyTheFirstStartKeepsTheRelationCache(t *testing.T) {
 		return found
 	}
 	require.NoError(t, program.RunAlone(t.Context(), folder, nil, 1, func(server *Alone) error {
-		require.Len(t, caches(), 2, "those of postgres and app")
+		require.Len(t, caches(), 2, "the databases postgres and app have one cache each")
 		_, err := logIn(t, server).Query("REINDEX TABLE pg_class")
 		require.Len(t, caches(), 1, "a change of the catalog removes its cache")
 		return err
@@ -159,6 +159,8 @@ func TestAPgDumpWithCopyDataWorksAsAMigration(t *testing.T) {
 	require.Equal(t, "150000", queryOn(t, fmt.Sprintf(dump, rows), "SELECT count(*) FROM t"))
 }
 
+// Config.Commit returns how long a commit takes. It is asked only for the commits of data that is sent with
+// ReportsCommit.
 func TestADelayedCommitIsNotVisibleUntilItEnds(t *testing.T) {
 	needServers(t)
 	program, snapshot := Postgres(t, "CREATE TABLE t (v int)")

@@ -30,7 +30,8 @@ func resolvedTo(record dnsmessage.ResourceBody) resolution {
 	return resolution{records: []dnsmessage.ResourceBody{record}}
 }
 
-// serveQuery responds to a DNS query. It ignores any other datagram.
+// serveQuery responds to a DNS query that the guest has sent from the socket k. It ignores any other datagram. s is the
+// guest's network stack, and s.m is the running guest.
 func (s *stack) serveQuery(k *socket, client, server endpoint, query []byte) {
 	var parser dnsmessage.Parser
 	head, err := parser.Start(query)

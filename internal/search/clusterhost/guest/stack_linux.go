@@ -111,7 +111,8 @@ func (s *stack) room(k *socket) []byte {
 	return inbox[end:]
 }
 
-// notify counts a change of a socket, and wakes the tasks that wait for a change.
+// notify counts a change of a socket, and wakes the tasks that wait for a change. An edge is a kind of change that
+// edge-triggered epoll tells apart.
 func (s *stack) notify(k *socket, e edge) {
 	k.edges[e]++
 	for word, waiters := range &k.waiters {
@@ -205,7 +206,7 @@ func (s *stack) serve(k *socket, r pendingRequest) unix.Errno {
 	case r.kind == requestConnect && k.protocol == tcp:
 		return s.connect(k, r.endpoint)
 	case r.kind == requestConnect:
-		return s.associate(k, r.endpoint)
+		return s.associate(k, r.endpoint) // connects a UDP socket
 	case r.kind == requestDisconnect:
 		s.disconnect(k)
 		return 0
@@ -254,7 +255,7 @@ func (s *stack) closeSocket(k *socket) {
 	if c := s.bySocket[k]; c != nil {
 		s.closeConn(c)
 	}
-	s.resetQueue(k)
+	s.resetQueue(k) // ends the connections that a listener has not accepted
 	s.notify(k, stateEdge)
 	k.serial, k.reportsCommit = 0, false
 }

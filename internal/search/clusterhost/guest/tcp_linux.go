@@ -101,7 +101,7 @@ func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
 	}
 	for _, k := range s.sockets {
 		if k.state == listening && k.own.Port == port && k.own.addr().IsLoopback() {
-			if peerPort&shm.ReachesLoopback != 0 {
+			if peerPort&shm.ReachesLoopback != 0 { // this flag asks to connect even to a listener on loopback
 				return s.enqueue(id, endpointOf(k.own.addr(), from.Port), k.own, otherNode)
 			}
 			s.hidden[port] = true
@@ -126,7 +126,7 @@ func (s *stack) enqueue(id uint64, from, to endpoint, peer peerKind) bool {
 	}
 	s.addConn(id, k, peer)
 	listener.queued++
-	s.notify(listener, inputEdge)
+	s.notify(listener, inputEdge) // inputEdge, outputEdge and stateEdge are kinds of readiness changes
 	return true
 }
 
@@ -166,11 +166,11 @@ func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
 	k.state, k.pendingError, k.readShut, k.writeShut = connecting, 0, false, false
 	s.dials++
 	if address, port, ok := s.remoteOf(to); ok {
-		config := &s.m.config // The connection ID has the same format as on a Go node.
+		config := &s.m.config // The connection ID has the same format as on a Go node. Life counts the node's starts.
 		id := uint64(config.Address)<<32 | uint64(config.Life)<<20&0xfff00000 | s.dials&0xfffff
 		s.emit(s.addConn(id, k, otherNode), Event{
 			Kind: shm.FrameDial, Address: address, Port: port, From: k.own.Port,
-			Patience: k.options.dialTime(),
+			Patience: k.options.dialTime(), // how long the guest waits for the reply
 		})
 		return 0
 	}
@@ -219,6 +219,7 @@ func (s *stack) receiveSegment(e Event) bool {
 			s.end(c, unix.ECONNRESET)
 			break
 		}
+		// reportsCommit means that the host wants to know when the next database commit on this connection begins.
 		c.withheld, k.reportsCommit = append(c.withheld, e.Data...), e.ReportsCommit
 		s.fill(c)
 	case shm.FrameTaken:
@@ -309,11 +310,11 @@ func (s *stack) flushConn(c *conn) {
 		c.unread = unread
 		e := Event{Kind: shm.FrameUnread}
 		if unread {
-			e.Port = 1
+			e.Port = 1 // in this kind of frame, Port is a flag
 		}
 		s.emit(c, e)
 	}
-	if k.taken >= confirmedAt {
+	if k.taken >= confirmedAt { // taken counts the bytes that the program has read since the last confirmation
 		if c.peer != theHost {
 			s.emit(c, Event{Kind: shm.FrameTaken, Port: k.taken})
 		}

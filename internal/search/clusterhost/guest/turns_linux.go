@@ -42,6 +42,8 @@ func (m *Machine) checkTurns(turns int) error {
 
 // nextReady returns the task that runs next, or -1.
 func (m *Machine) nextReady() int {
+	// m.world is the memory that the host shares with the guest. Its field order is the state of a random number
+	// generator, or 0 for round robin.
 	tasks, from := m.tasks(), int(m.world.running)
 	if m.world.order != 0 { // Start at a random task, as the library in trap/ does for a process's threads.
 		m.world.order = m.world.order*lcgFactor + lcgIncrement

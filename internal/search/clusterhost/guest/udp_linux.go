@@ -83,7 +83,7 @@ func (s *stack) receiveDatagram(e Event) bool {
 // refuseDatagram tells a socket that its datagram had no receiver, as an ICMP "port unreachable" does.
 func (s *stack) refuseDatagram(k *socket) {
 	k.pendingError = int32(unix.ECONNREFUSED)
-	s.notify(k, stateEdge)
+	s.notify(k, stateEdge) // stateEdge and inputEdge are events for edge-triggered polling.
 }
 
 // addDatagram puts a datagram into the inbox of a socket, or drops it if the inbox has no room.

@@ -55,7 +55,8 @@ func (c *Conn) isHalfOpen() bool { return c.sockets[0].gone || c.sockets[1].gone
 // maxRetransmission is how long Linux sends data again by default: tcp_retries2 in tcp(7).
 const maxRetransmission = 924600 * time.Millisecond
 
-// timeout returns when a socket gives up on a peer that stays silent.
+// timeout returns when a socket gives up on a peer that stays silent. The embedded Timeouts are the socket's options:
+// User is TCP_USER_TIMEOUT, and Idle, Interval and Count describe its keep-alive probes.
 func (s *socket) timeout() int64 {
 	user := s.User * int64(time.Millisecond)
 	switch {
@@ -137,6 +138,7 @@ func (nw *Network) delivered(to *Endpoint, f Frame) {
 // AwaitsStoppedNode reports whether the test may be waiting on a connection only because of a fault, or because the
 // nodes were paused when the test ended.
 func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
+	// A wire leads from one node to another. It holds the frames that a partition stops.
 	for ends, w := range nw.wires {
 		if ends[1] == test && len(w.held) > 0 { // A held frame may be a reset, whose connection is not in nw.conns.
 			return true
@@ -167,7 +169,7 @@ func (nw *Network) NoteSocket(n *Endpoint, f Frame) {
 	}
 	own, _ := conn.ends(n)
 	if f.Kind == shm.FrameUnread {
-		own.unread = f.Port != 0
+		own.unread = f.Port != 0 // in this frame, Port is the flag
 		return
 	}
 	copy(BytesOf(&own.Timeouts), f.Data)

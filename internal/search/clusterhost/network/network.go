@@ -39,9 +39,9 @@ type Network struct {
 	Chooser choice.Chooser
 	Label   func(name string) string                         // names a node in the labels of choices
 	MaxSlow time.Duration                                    // the most that slow links add to the latency
-	OnSend  func(from, to *Endpoint, f Frame) (event uint64) // called for a frame that is dropped
-	OnDrop  func(f Frame, why string)
-	OnWay   func(from, to *Endpoint, f Frame, sent int64) // called for a frame that nothing has held or dropped
+	OnSend  func(from, to *Endpoint, f Frame) (event uint64) // called for each frame; returns its event in the trace
+	OnDrop  func(f Frame, why string)                        // called for a frame that is dropped
+	OnWay   func(from, to *Endpoint, f Frame, sent int64)    // called for a frame that nothing has held or dropped
 
 	MinLatency, MaxLatency time.Duration // bounds of a choice for each message
 	Realistic              bool          // set by MakeRealistic
@@ -94,9 +94,9 @@ func (nw *Network) ExtraLatency(level int) time.Duration {
 // wire is one direction of the link between two nodes.
 type wire struct {
 	delays *choice.Stream // delays has the choices of the latencies.
-	// Timers has the choices for retransmission timers. It is nil until a stream has lost a packet.
+	// timers has the choices for retransmission timers. It is nil until a stream has lost a packet.
 	timers *choice.Stream
-	// Window is the sender's Ran at its last frame. All frames of one window have the same latency.
+	// window is the sender's Ran at its last frame. All frames of one window have the same latency.
 	window int64
 	extra  time.Duration // extra is the latency beyond MinLatency in that window.
 	latest int64         // latest is when the last TCP frame arrives. Later frames do not overtake it.

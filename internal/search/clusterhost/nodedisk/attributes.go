@@ -54,7 +54,7 @@ func (i *inode) changesAfter(number uint64) []attributeChange {
 // leaveAttributes decides which permissions and extended attributes of a file survive a power cut. The latest changes
 // are lost first.
 func (c *crash) leaveAttributes(i *inode, name string) (mode uint64, extended map[string][]byte) {
-	changes := i.changesAfter(c.journaled)
+	changes := i.changesAfter(c.journaled) // changes up to the operation c.journaled are safely on the disk
 	lost := 0
 	switch {
 	case c.outcome == losesAll:

@@ -51,7 +51,7 @@ func diskModels() []diskModel {
 
 func crashNodeDisk(strict bool) func(require.TestingT, []diskCall, choice.Chooser) (_, _ map[string]string) {
 	return func(_ require.TestingT, calls []diskCall, chooser choice.Chooser) (before, after map[string]string) {
-		p := newProgram(strict)
+		p := newProgram(strict) // simulates the system calls of a program on a node's disk
 		for _, c := range calls {
 			p.call(c)
 		}
@@ -67,7 +67,7 @@ func (p *program) call(c diskCall) {
 	case c.verb == "create":
 		p.create(c.name, typeFile)
 		p.truncate(c.name, 0)
-	case p.number(c.name) == 0:
+	case p.number(c.name) == 0: // the file has no inode number, so it does not exist
 	case c.verb == "write":
 		p.write(c.name, c.at, c.data)
 	case c.verb == "truncate":
@@ -342,7 +342,7 @@ func TestDiskContractACrashShowsEachMissingSync(t *testing.T) {
 	}
 	retried := slices.Concat(stored, []diskCall{write("a", 0, "n"), {verb: "fail sync", name: "a"}, syncA})
 	for _, model := range diskModels() {
-		require.Contains(t, crashResults(t, model, retried), "oo", "%s: a second sync saves the data", model.name)
+		require.Contains(t, crashResults(t, model, retried), "oo", "%s: a retried sync may lose data", model.name)
 	}
 }
 

@@ -151,12 +151,13 @@ func (c *crash) leave(i *inode, name string) *inode {
 	left.target, left.extended, left.original, left.source = i.target, extended, i.original, i.source
 	c.left[i] = left
 	if i.isFile() {
+		// disk is the content that has reached the disk, as opposed to the content that programs see.
 		left.disk = c.leaveContent(i, name)
 		left.now = left.disk.clone()
 		return left
 	}
 	names := c.folders[i]
-	if names == nil {
+	if names == nil { // the folder's entries that had reached the disk before
 		names = i.stored
 	}
 	for _, entry := range slices.Sorted(maps.Keys(names)) {

@@ -110,7 +110,7 @@ func New(folder, node string, options Options) (*Disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	device, number, mode := identify(info)
+	device, number, mode := identify(info) // the device, the inode number and the mode
 	root := newInode(mode, info.ModTime().UnixNano())
 	d.state = newState(root, map[uint64]*inode{number: root}, options.Strict)
 	settings := shm.DiskSettings{Magic: shm.DiskMagic, Device: device, SyncTime: uint64(options.SyncTime)}
@@ -151,6 +151,8 @@ func (d *Disk) Prepare(command *exec.Cmd) error {
 	if err := d.read(); err != nil {
 		return err
 	}
+	// The comparer adds to the state the files that have changed without a record. Watched is set if a process uses
+	// inotify, so that the files that it changes have real times.
 	c := comparer{state: d.state, outside: func(string) {}, setsTimes: d.hasGuest || d.shared.Watched != 0}
 	if err := c.compare(d.state.root, d.Folder); err != nil {
 		return err
@@ -242,9 +244,9 @@ func (d *Disk) apply(r record) error {
 		}
 	}
 	switch r.Kind {
-	case shm.Changed:
+	case shm.Changed: // the record has no data, so the changed bytes are read from the file
 		return d.readFile(r)
-	case shm.Borrowed:
+	case shm.Borrowed: // the program is about to write to a file of the real machine, which must be copied
 		return d.copyBorrowed(r)
 	}
 	d.state.apply(r)
@@ -257,7 +259,7 @@ func (d *Disk) readFile(r record) error {
 	if file == nil {
 		return nil
 	}
-	file.mapped = true
+	file.mapped = true // programs also change the file through mmap
 	if r.Length == 0 {
 		return nil
 	}

@@ -20,6 +20,7 @@ func setExtended(string, string, []byte) error { return errors.ErrUnsupported }
 
 func hasExtended(string) bool { return true }
 
+// takeOver would give a file to the user and the group of this process.
 func takeOver(string, fs.FileInfo) error { return errors.ErrUnsupported }
 
 const (

@@ -77,6 +77,9 @@ func eachData(file *os.File, from, until int64, visit func(number int64, data []
 
 // A comparer finds changes that have bypassed the simulated disk. It compares the real files with the state, which
 // follows from the records of the programs' file operations.
+//
+// An inode has two versions. Programs see a folder's entries in names, and a file's content in now. The fields stored
+// and disk have the entries and the content that have reached the disk, and so survive a power cut.
 type comparer struct {
 	state *state
 	// outside is called with each file that has changed without a record.
@@ -237,6 +240,7 @@ func (w writer) replace(old, i *inode, path string) error {
 // patch changes the real file at path from old to i, and writes only the pages that differ. That saves time: a database
 // has many or large files, and a power cut changes little of them.
 func (w writer) patch(old, i *inode, path string) error {
+	// original is the real inode number of a pre-existing file while its content is unchanged, and otherwise 0.
 	if i.original != 0 && i.original == old.original && i.mode == old.mode && i.modified == old.modified {
 		w.inodes[i.original] = i
 		return nil

@@ -16,7 +16,7 @@ import (
 func generateFolder(r *rand.Rand, depth int) *inode {
 	folder := newInode(typeFolder|[]uint64{0o755, 0o700, 0o2775}[r.IntN(3)], 1+r.Int64N(2))
 	file := newInode(typeFile|0o644, 1+r.Int64N(2))
-	file.disk.write(0, []byte(strings.Repeat("x", r.IntN(3))))
+	file.disk.write(0, []byte(strings.Repeat("x", r.IntN(3)))) // the content that survives a power cut
 	link := newInode(typeLink|0o777, 1)
 	link.target = "a"
 	for _, name := range []string{"a", "b", "c"} {
@@ -29,7 +29,7 @@ func generateFolder(r *rand.Rand, depth int) *inode {
 			folder.stored[name] = generateFolder(r, depth-1)
 		}
 	}
-	folder.names = folder.stored
+	folder.names = folder.stored // the visible entries are the entries that have reached the disk
 	return folder
 }
 
@@ -53,7 +53,7 @@ func TestReplacedFolderEqualsANewOne(t *testing.T) {
 		replaced, fresh := filepath.Join(t.TempDir(), "disk"), filepath.Join(t.TempDir(), "disk")
 		require.NoError(t, newWriter("", "").write(before, replaced))
 		replacing, writing := newWriter("", ""), newWriter("", "")
-		replacing.top = filepath.Dir(replaced)
+		replacing.top = filepath.Dir(replaced) // replace removes nothing through a link or mount below top
 		require.NoError(t, replacing.replace(before, after, replaced))
 		require.NoError(t, writing.write(after, fresh))
 		require.Equal(t, listFolder(t, writing, fresh), listFolder(t, replacing, replaced), "seed %d", seed)

@@ -105,6 +105,7 @@ func (d *Disk) handOver(owner int) error {
 	if err := d.read(); err != nil {
 		return err
 	}
+	// Watched says that the program uses inotify, so the files that it has changed have real times to correct.
 	c := comparer{state: d.state, outside: func(string) {}, owner: owner, setsTimes: d.shared.Watched != 0}
 	if original != nil {
 		c.skipped = filepath.Join(d.Folder, original.Info.Name())

@@ -59,6 +59,7 @@ func guestComparison(t *testing.T, name string) comparison {
 func encodeLines(all []sequence) ([]byte, error) {
 	var b bytes.Buffer
 	for _, s := range all {
+		// SyncsAll says that the sequence may call sync(2).
 		fmt.Fprintln(&b, "S", s.Number, map[bool]int{true: 1}[s.SyncsAll])
 		for _, c := range s.Calls {
 			fmt.Fprintln(&b, "C", c.Kind, c.Paths[0], c.Paths[1], strings.Trim(fmt.Sprint(c.Numbers), "[]"))

@@ -205,7 +205,7 @@ func simulateOnDisk(c comparison, input []byte, run func(disk *nodedisk.Disk, ar
 
 	lost, err := disk.Crash(everythingLost{})
 	require.NoError(c, err)
-	require.Empty(c, lost.Outside, "changes that the records lack")
+	require.Empty(c, lost.Outside, "files have changed without an entry in the disk's records")
 	survived := map[string]int{}
 	count := func() {
 		for fact := range strings.Lines(run(disk, "kept")) {

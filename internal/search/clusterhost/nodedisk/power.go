@@ -62,6 +62,7 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 		label += fmt.Sprintf("state %d/", cut.draws)
 	}
 	left, lost := cut.state.crash(&chances{chooser, label, d.streams}, int64(d.options.Sector))
+	// If a guest's operations are not recorded, changes without a record are expected, and are not reported.
 	if !d.hasGuest || !d.memory.Value.guest.unrecorded {
 		lost.Outside = cut.outside
 	}
@@ -75,7 +76,8 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 	return lost, true, d.replace(left)
 }
 
-// digest adds the durable names and contents of a file or folder to a hash.
+// digest adds the durable names and contents of a file or folder to a hash. i.disk is the durable content, i.stored has
+// the durable entries of a folder, and i.source is the real file of content that is not loaded yet.
 func (i *inode) digest(to hash.Hash) {
 	fmt.Fprintf(to, "%o %q %q %d %d %d\n", i.mode, i.target, i.extended, i.disk.size, len(i.disk.pages), len(i.stored))
 	fmt.Fprintln(to, i.source)
@@ -100,7 +102,7 @@ func (d *Disk) replace(root *inode) error {
 	ordered := d.state.ordered
 	d.state = newState(root, w.inodes, d.options.Strict)
 	d.state.ordered = ordered
-	d.shared.CutAt, d.shared.CutSync, d.shared.FailSync = 0, 0, 0
+	d.shared.CutAt, d.shared.CutSync, d.shared.FailSync = 0, 0, 0 // cancels the planned power cuts and sync failure
 	return d.makeFolders("/tmp", "/etc")
 }
 

@@ -61,7 +61,7 @@ func (n node) run(args ...string) string {
 		c.Args = append(c.Args[:1], args...)
 		require.NoError(n.t, n.Prepare(c))
 	}}
-	run.FilesOfC = true
+	run.FilesOfC = true // C code uses the simulated disk, too
 	result, err := run.Start(n.t.Context())
 	require.NoError(n.t, err)
 	require.False(n.t, result.TimedOut, "%s", result.Output)
@@ -210,7 +210,7 @@ func TestInotifyHasTheEventsOfTheKernel(t *testing.T) {
 	want, err := native.CombinedOutput()
 	require.NoError(t, err, "%s", want)
 	require.Equal(t, string(want), n.run("events"))
-	require.Equal(t, 3, strings.Count(n.run("times"), "true"), "in the next life")
+	require.Equal(t, 3, strings.Count(n.run("times"), "true"), "in a second process on the same disk")
 }
 
 func TestASyncOfMappedMemoryHoldsDuringConcurrentWrites(t *testing.T) {

@@ -38,6 +38,7 @@ func cutRecord(records []byte) (r record, rest []byte, err error) {
 		part = part[n:]
 		return found
 	}
+	// The head has the sizes of the four parts that follow it. Place is the size of the stack.
 	r.name, r.second, r.stack = string(next(r.Name)), string(next(r.Second)), string(next(r.Place))
 	r.data = next(r.Data)
 	if uint64(recordHeadSize)+following > r.Size || r.Size > uint64(len(records)) {

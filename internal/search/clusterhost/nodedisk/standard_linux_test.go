@@ -14,7 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// statusOfAll returns all that a program can learn about the files below a root.
+// statusOfAll returns all that a program can learn about the files below a root, including whether they have extended
+// attributes.
 func statusOfAll(t *testing.T, root string) (all []string) {
 	require.NoError(t, filepath.Walk(root, func(path string, info fs.FileInfo, err error) error {
 		require.NoError(t, err)

@@ -80,7 +80,7 @@ func (s *state) apply(r record) {
 			file.linked = true
 			s.change(r, what, entry{folder, r.name, file})
 		}
-	case shm.Set, shm.AttributeSet, shm.AttributeRemoved:
+	case shm.Set, shm.AttributeSet, shm.AttributeRemoved: // shm.Set changes the mode and the modification time
 		file.setAttributes(r)
 	case shm.Synced:
 		s.sync(r, file)

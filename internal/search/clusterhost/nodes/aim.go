@@ -46,10 +46,10 @@ const (
 
 // An Aim is a fault at one event.
 type Aim struct {
-	Trigger string `json:"trigger"` // Trigger is the name of the trigger.
-	N       uint64 `json:"n"`       // N is how many events of the trigger pass before the fault.
-	Seed    uint64 `json:"seed"`    // Seed draws the properties of the fault that Form does not set.
-	Form    *Form  `json:"form,omitempty"`
+	Trigger string `json:"trigger"`        // Trigger is the name of the trigger.
+	N       uint64 `json:"n"`              // N is how many events of the trigger pass before the fault.
+	Seed    uint64 `json:"seed"`           // Seed draws the properties of the fault that Form does not set.
+	Form    *Form  `json:"form,omitempty"` // Form, if it is set, fixes the variant of the fault.
 }
 
 const (

@@ -61,7 +61,7 @@ var endingKinds = []string{PowerCut, sim.FaultCrash.String(), gracefulRestart, s
 // Forms returns the forms of the fault t.Kinds[kind].
 //
 // A node that has ended should be back soon, so that its recovery gets faults, too. Other faults should outlast the
-// timeouts of the program, which are not known: they last for half of the time that is left.
+// timeouts of the program, which are not known: they last for half of t.Left, the remaining time with faults.
 func (t Trigger) Forms(kind int) []WeightedForm {
 	name := t.Kinds[kind]
 	ends := slices.Contains(endingKinds, name)

@@ -56,11 +56,11 @@ func TestLengthsOfAimedFaultsFitTheRemainingTime(t *testing.T) {
 	trigger := Trigger{Kinds: []string{"crash", "partition"}, Left: 3 * time.Second}
 	best := func(kind int) Form {
 		forms := trigger.Forms(kind)
-		require.EqualValues(t, 5, forms[len(forms)-1].Length, "one that outlasts the disturbance is enough")
+		require.EqualValues(t, 5, forms[len(forms)-1].Length, "only the longest form may outlast Trigger.Left")
 		return slices.MaxFunc(forms, func(a, b WeightedForm) int { return cmp.Compare(a.Weight, b.Weight) }).Form
 	}
 	require.Equal(t, Form{}, best(0), "the node is back after 100 ms")
-	require.Equal(t, Form{Kind: 1, Length: 4, Shape: shapeSplit}, best(1), "it is alone for 1.6 s")
+	require.Equal(t, Form{Kind: 1, Length: 4, Shape: shapeSplit}, best(1), "the node is cut off for 1.6 s")
 }
 
 func TestAnAimWithAnOutOfRangeKindStillGivesValidAnswers(t *testing.T) {

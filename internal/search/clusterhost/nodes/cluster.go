@@ -67,6 +67,7 @@ func (c *cluster) add(n *node) error {
 	c.roster.nodes = append(c.roster.nodes, n)
 	c.roster.byAddress[n.Address] = n
 	c.net.Attach(n.Endpoint)
+	// A realistic network drops the frames that cannot be delivered. Its nodes need the current DNS records.
 	if c.net.Realistic {
 		c.publishNames()
 	}
@@ -79,7 +80,7 @@ func (c *cluster) add(n *node) error {
 		return err
 	}
 	newDisk := nodedisk.NewStandard
-	if c.run.Test.FirstModel {
+	if c.run.Test.FirstModel { // The run replays a failure that was stored before disks had the standard folders.
 		newDisk = nodedisk.New
 	}
 	var err error
@@ -120,11 +121,13 @@ func (c *cluster) boot(n *node) error {
 	n.life, n.diskErrors = c.lives[n.Name], n.failedOperations()
 	c.beginOutput(n)
 	c.shareNames(n, memory)
+	// Places is the shared memory that says at which line a goroutine is to be held while a fault begins.
 	c.injector.allowHold(n, &memory.Value.Places)
 	if err := launch(n, p); err != nil {
 		memory.Close()
 		return err
 	}
+	// Off says that the machine has no power, and Ends that the program is expected to exit by itself.
 	n.process, n.Running, n.Off, n.Paused, n.ending, n.result = p, true, false, false, n.program.Ends, nil
 	c.record.booted(n)
 	c.await(n)
@@ -232,7 +235,7 @@ func (c *cluster) route(n *node) {
 			c.guests.noteCallers(f)
 		case receiver != nil:
 			c.starts.noteFrame(n, receiver, f)
-			c.sendThrough(c.run.taps(), n, receiver, f)
+			c.sendThrough(c.run.taps(), n, receiver, f) // taps may intercept the frame
 		case f.Kind == shm.FrameDial: // no machine has the address
 			c.run.noteUnreachable(n, to, f.Port)
 			at := f.At + 2*int64(c.net.MinLatency)
@@ -240,7 +243,7 @@ func (c *cluster) route(n *node) {
 		}
 	}
 	if n.disk != nil {
-		c.outcome.fail(n.disk.Follow())
+		c.outcome.fail(n.disk.Follow()) // reads the disk operations that the process has recorded so far
 	}
 	c.triggers.noteWrites(n)
 	if n.result != nil {

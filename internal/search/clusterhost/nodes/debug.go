@@ -21,6 +21,7 @@ func (d Debugger) prepare(node string, m memory, run *overlay.Run) {
 	if attach == nil {
 		return
 	}
+	// This tells the process, through their shared memory, to wait for a debugger that descends from this process.
 	m.Value.Debugger = uint64(os.Getpid())
 	run.Started = func(process *os.Process) {
 		attach(process.Pid)

@@ -15,10 +15,10 @@ import (
 // no faults.
 type delays struct {
 	run         *Run
-	roster      *roster
-	choices     *choices      // the nodes of the cluster
-	outcome     *outcome      // the source of the run's choices
-	repliesLeft int           // records the delays as faults of the run
+	roster      *roster       // the nodes of the cluster
+	choices     *choices      // the source of the run's choices
+	outcome     *outcome      // records the delays as faults of the run
+	repliesLeft int           // how many more replies may be slow
 	sum         time.Duration // total of the delays since slow replies have begun
 	concurrent  bool          // slow replies are enabled: the test is sending concurrent requests
 	conflict    bool          // a database has reported a deadlock, a serialization failure or a violated constraint

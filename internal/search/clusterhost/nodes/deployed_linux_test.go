@@ -19,6 +19,7 @@ import (
 // and deployedDelays are the seed and the strategy for delays with which this file runs them.
 const deployedSeed = 1
 
+// deployedDelays delays one in 1000 points, and gives one in 16 goroutines a scheduling priority.
 var deployedDelays = overlay.Strategy{Every: 1000, Ranked: 16}
 
 // A search would run each test at least four times. This test runs each only once, with faults and delays.
@@ -75,7 +76,7 @@ func TestAGoroutineThatWaitsForANodeIsNotALeak(t *testing.T) {
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.True(t, result.Ran && result.Passed, "%s", result.Output)
-		require.EqualValues(t, want, result.Left, name)
+		require.EqualValues(t, want, result.Left, name) // the number of leaked goroutines
 	}
 }
 

@@ -61,6 +61,7 @@ func searchForRaces(t *testing.T, seeds uint64) (result overlay.Result, failed b
 	var faults []overlay.Fault
 	for seed := uint64(1); seed <= seeds; seed++ {
 		run.Chooser, run.Test.Seed = choice.NewSeeded(seed), seed
+		// One in 30 points has a delay, and every second goroutine, on average, has a scheduling priority.
 		run.Test.DelaySeed, run.Test.Strategy = seed, overlay.Strategy{Every: 30, Ranked: 2}
 		var err error
 		used := measure(t, func() { result, err = run.Start(t.Context()) })

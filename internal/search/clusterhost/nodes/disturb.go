@@ -271,8 +271,10 @@ func (in *injector) drawEpisode(kind string, slot time.Duration) *episode {
 	}
 	e.drawVariant(draw)
 	if slot == in.pace.slotOf(kind) {
+		// Begin just after the next beat, the moment at which the clients of a workload send their requests.
 		e.when += control.UntilBeat(in.clock.Passed()+e.when) + time.Duration(draw("offset", offsets))*time.Millisecond
 	}
+	// With a focus, most episodes hit the same node.
 	if in.pace.focus > 0 && draw("spread", spreadEvery) < spreadEvery-1 {
 		e.focus = in.pace.focus
 	}

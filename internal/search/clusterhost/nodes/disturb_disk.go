@@ -47,7 +47,7 @@ func (in *injector) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk
 }
 
 func (in *injector) slowDisk(e *episode, n *node) func() {
-	by := slowDisks[e.strength]
+	by := slowDisks[e.strength] // strength is the episode's index in the table of severities.
 	return in.breakDisk(e, n, fmt.Sprintf("its disk is slower by %v", by), nodedisk.Faults{Slow: by})
 }
 

@@ -45,6 +45,7 @@ func TestALimitOfOneNodeLeavesAMajority(t *testing.T) {
 
 func TestARollingRestartWaitsForTheRecoveryOfEachNode(t *testing.T) {
 	c := restarting(t, restartRolling)
+	// By is the time that each node gets to recover.
 	do(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
 	advance(c, 20*time.Second)
 	require.False(t, c.injector.admit(0, c.roster.named("a")), "b is still shutting down")
@@ -53,7 +54,7 @@ func TestARollingRestartWaitsForTheRecoveryOfEachNode(t *testing.T) {
 	require.Empty(t, shuttingDown(t, c))
 	advance(c, 26*time.Second)
 	require.Equal(t, "c", shuttingDown(t, c))
-	c.injector.calm()
+	c.injector.calm() // ends all faults
 	require.Zero(t, c.injector.limit, "a later disturbance has no limit")
 }
 
@@ -75,6 +76,7 @@ func TestTheOperatorPerformsOneActionAtATime(t *testing.T) {
 	next("busy")
 	c.injector.calm()
 	next()
+	// A reply with Absent tells the operator that no further action will come.
 	require.Equal(t, []control.Reply{{Node: "b", Output: []byte("snapshot")}, {Absent: true}, {Absent: true}}, replies)
 	require.Equal(t, `the operator performs "snapshot", which fails: "busy"`, c.outcome.faults[0].Text)
 	require.Zero(t, c.outcome.faults[1].Effects)

@@ -26,8 +26,8 @@ func (in *injector) awaitAction(r control.Request, respond func(control.Reply)) 
 		latest.Text += fmt.Sprintf(", which fails: %.120q", r.Args[0])
 	}
 	in.operator = operator{respond: respond, servers: r.Nodes}
-	if in.disturbed == nil || len(r.Nodes) == 0 {
-		in.operator.wake(control.Reply{Absent: true})
+	if in.disturbed == nil || len(r.Nodes) == 0 { // disturbed is nil while the test asks for no faults.
+		in.operator.wake(control.Reply{Absent: true}) // There is no further action.
 	}
 }
 

@@ -32,7 +32,7 @@ func (in *injector) drawWaiting(d *disturbance) (reply control.Reply) {
 
 // noteWrite records the time of a successful write, which the workload reports with control.Written.
 func (in *injector) noteWrite() {
-	if in.disturbed != nil {
+	if in.disturbed != nil { // disturbed is the current request for faults.
 		in.disturbed.written = in.clock.Now
 	}
 }

@@ -54,6 +54,7 @@ func TestFaultsOfAWorkloadAreSpreadEvenlyAndOverlapRequests(t *testing.T) {
 		length, begins := pacedFaults(t, choice.NewSeeded(seed), 20*time.Second, "cut", "pause", "slow link", action)
 		for _, at := range begins["cut"] {
 			halves[min(2*at/length, 1)]++
+			// Clients send requests at each control.Beat, and a fault begins within offsets milliseconds after a beat.
 			require.Less(t, at%control.Beat, offsets*time.Millisecond)
 		}
 		actions += len(begins[action])

@@ -66,10 +66,12 @@ func (in *injector) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
 	signal, name := n.stopSignal()
 	fault.Text, fault.Effects = fmt.Sprintf("it gets %s, and starts again %v after its exit", name, s.downtime), 1
 	s.began, n.ending, n.shutdown = in.clock.Now, true, &s
+	// The frame delivers the signal to the node. Its field Port carries the signal's number.
 	in.net.Arrive(n.Endpoint, frame{Kind: shm.FrameSignal, At: in.clock.Now, Port: uint64(signal)})
 	in.clock.After(gracePeriod, func() {
 		if n.shutdown == &s && !s.required && !in.roster.finished {
 			fault.Text += fmt.Sprintf("; it has not exited after %v, and is killed", gracePeriod)
+			// Report the shutdown as "not checked" (a gap), with a remedy.
 			in.outcome.addGap(fmt.Sprintf("the shutdown of %s, which in some runs takes over %v", n.Name, gracePeriod),
 				"in a ready workload, set EveryServer to make one that hangs a failure")
 			in.machines.end(n)

@@ -32,7 +32,9 @@ func TestOverlappingEpisodesKeepTheDocumentedBounds(t *testing.T) {
 	require.Equal(t, time.Minute+time.Second, active.bounded().Slow, "the test's own delay is added")
 }
 
-// Whether faults begin while the nodes start for the first time is a choice of the run. By default they do not.
+// Whether faults begin while the nodes start for the first time is a choice of the run. By default they do not: the
+// reply has Absent set, and injector.disturbed, the state of the requested faults, stays nil. The supervisor restarts
+// processes that exit.
 func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
 	request := control.Request{Action: control.DisturbStart, Faults: []string{"partition"}}
 	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
@@ -40,12 +42,12 @@ func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
 	require.Nil(t, c.injector.disturbed)
 	require.False(t, c.injector.supervisor.covers(c.clock.Now))
 
-	c, _, _ = threeServers(firstOf{firstStartLabel, 1})
+	c, _, _ = threeServers(firstOf{firstStartLabel, 1}) // answers 1 to the first choice with this label
 	require.False(t, do(t, c, request).Absent)
-	require.True(t, c.injector.disturbed.ofWorkload)
+	require.True(t, c.injector.disturbed.ofWorkload) // a built-in workload has asked for the faults
 	advance(c, time.Second)
 	c.injector.calm()
-	require.True(t, c.injector.supervisor.covers(c.clock.Now), "a process that Calm starts may meet what faults left")
+	require.True(t, c.injector.supervisor.covers(c.clock.Now), "a process that Calm starts is still supervised")
 	require.False(t, c.injector.supervisor.covers(c.clock.Now+1))
 }
 
@@ -54,6 +56,7 @@ func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
 func restarting(t *testing.T, shape int) *rig {
 	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
 	require.NoError(t, c.injector.disturb([]string{gracefulRestart}))
+	// where: 1 selects node b.
 	c.injector.begin(c.injector.disturbed, &episode{kind: gracefulRestart, where: 1, lasts: time.Second, shape: shape})
 	return c
 }

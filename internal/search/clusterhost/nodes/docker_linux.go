@@ -80,6 +80,7 @@ func (d *docker) Dial(name string, port int, engine *dockerapi.Conn) dockerapi.P
 
 func (conn *dockerConn) send(f frame) {
 	if c := conn.d.c; conn.node.process != nil {
+		// Ran is the virtual time up to which the node has run.
 		f.At, f.Conn, f.Peer = max(c.clock.Now+int64(c.net.MinLatency), conn.node.Ran), conn.id, hostAddress
 		c.net.Arrive(conn.node.Endpoint, f)
 	}
@@ -98,6 +99,7 @@ func (conn *dockerConn) receive(f frame) {
 	case shm.FrameData:
 		conn.taken += len(f.Data)
 		if conn.taken >= maxUnconfirmed {
+			// FrameTaken acknowledges bytes for flow control. Its Port field holds their number.
 			conn.send(frame{Kind: shm.FrameTaken, Port: uint64(conn.taken)})
 			conn.taken = 0
 		}

@@ -30,7 +30,8 @@ type firstStarts struct {
 	offered  []*firstStart // the starts after which the test has begun a workload; faults can be aimed at them
 }
 
-// firstStart is the first start of one node's program. Its Trigger describes it to the search.
+// firstStart is the first start of one node's program. Its Trigger describes it to the search, as an event at which a
+// fault can be aimed: Operations is the number of its disk operations, and Left is the time until the last of them.
 type firstStart struct {
 	Trigger
 	node  *node
@@ -48,6 +49,7 @@ func (fs *firstStarts) hold(n *node) bool {
 	ask := func(question string, alternatives int, weights []uint32) int {
 		return choice.NewStream(choice.Fault, aimLabel(s.Name)+question).Ask(in.choices.chooser, alternatives, weights)
 	}
+	// With the weights neverDrawn, a random seed always chooses 0, so only a search that aims a fault here gets 1.
 	if ask(aimQuestion, len(neverDrawn), neverDrawn) == 0 {
 		return false
 	}
@@ -132,9 +134,9 @@ func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 		}
 	}
 	if in.choices.weighted(choice.Config, firstStartLabel, []uint32{3, 1}) == 0 && len(aimed) == 0 {
-		return control.Reply{Absent: true}, nil
+		return control.Reply{Absent: true}, nil // Absent tells the test that the faults do not begin yet.
 	}
-	in.supervisor = supervisor{until: never}
+	in.supervisor = supervisor{until: never} // The supervisor restarts programs that exit because of these faults.
 	reply, err := in.disturbNodes(r)
 	if err != nil {
 		return reply, err
@@ -160,6 +162,7 @@ func (fs *firstStarts) triggers() (all []Trigger) {
 // StartAims returns the faults that the search can aim at a first start: for each of t.Kinds, one fault after each disk
 // operation.
 func (t Trigger) StartAims() (byKind [][]Aim) {
+	// A Form is the variant of a fault: its kind, its length and its disk operation.
 	var f Form
 	for f.Length < lengths-1 && shortest<<f.Length < 2*t.Left { // The episode must outlast the start.
 		f.Length++
@@ -190,6 +193,7 @@ func (in *injector) interruptStart(e *episode) (undo func()) {
 // operations. If so, it fills in the description of that fault.
 func (in *injector) crashedAtOperation(n *node) bool {
 	status, fault := n.disk.Status(), n.powerFault
+	// Cut says that the disk has reached the chosen operation.
 	if !status.Cut || fault == nil || fault.Kind == PowerCut {
 		return false
 	}

@@ -95,7 +95,8 @@ func (n *node) serverKind() control.GuestKind {
 	case n.program.Guest.Kind != "":
 		return n.program.Guest.Kind
 	}
-	name := filepath.Base(n.program.Program) // A test may also start a database by StartServer.
+	// A test may also start a database by StartServer. Replicas has the names of a database's server programs.
+	name := filepath.Base(n.program.Program)
 	return db.Find(func(d *dbwire.Database) bool { return slices.Contains(d.Replicas, name) }).Kind
 }
 

@@ -34,7 +34,7 @@ func isInstalledProgram(name, folder string) bool { return guest.IsInstalled(nam
 func (h *controller) actOnGuest(r control.Request) (reply control.Reply, err error) {
 	n := h.c.roster.named(r.Node)
 	switch {
-	case r.Action == control.Mute, r.Action == control.Unmute:
+	case r.Action == control.Mute, r.Action == control.Unmute: // Mute leaves later SQL out of reports.
 		h.c.roster.muted = r.Action == control.Mute
 	case n == nil:
 		err = fmt.Errorf("no node has the name %q", r.Node)
@@ -44,6 +44,7 @@ func (h *controller) actOnGuest(r control.Request) (reply control.Reply, err err
 		err = h.c.startSQLite(n, r)
 	case r.Action == control.Start:
 		defer h.c.outcome.extendDeadline(time.Now())
+		// Here Absent tells the test that the run exists only to call its migration function.
 		reply.Absent, reply.Database = h.c.guests.isMigrating(r.Guest.Function), h.c.run.Local.database(n.Name)
 		err = h.c.startGuest(n, r)
 		h.c.outcome.fail(err) // an error of the host, not a failure of the test
@@ -107,6 +108,7 @@ func (gs *guests) snapshotOf(g *guestNode, r *control.Guest) (_ *guest.Snapshot,
 		}
 		return nil, fmt.Errorf("its primary %s runs no %s in this cluster", r.Primary, d.Name)
 	}
+	// SecondModel keeps the behavior of an earlier version of the simulated machine, to replay a stored failure.
 	reader := migrate.Reader{Folder: gs.run.testFolder(), SecondModel: gs.run.hasSecondModel()}
 	snapshot, err := g.server.Migrated(gs.ctx, g.args, reader, r.Migrations)
 	if err != nil || r.Function == "" {
@@ -175,7 +177,8 @@ func (gs *guests) saveSnapshot(n *node) error {
 	return errSaved
 }
 
-// launchGuest starts the process of an installed program.
+// launchGuest starts the process of an installed program. An empty Guest.Kind means that the program is no database.
+// n.life numbers the node's processes, and n.program.Ends says that the program is expected to end by itself.
 func (c *cluster) launchGuest(n *node, p *process) (err error) {
 	g, files := n.guest, guest.Files{Disk: n.disk}
 	var delayed guest.CallClass

@@ -110,8 +110,8 @@ func (r *guestRunner) next() int64 {
 
 func (r *guestRunner) runWindow() {
 	shared := r.process.memory.Value
-	r.machine.SetSkew(shared.Skew)
-	r.machine.Skip(int64(shared.Now))
+	r.machine.SetSkew(shared.Skew)    // the error of the node's wall clock
+	r.machine.Skip(int64(shared.Now)) // moves the clock forward without running the server
 	for inbox := shared.Inbox[:shared.Received]; len(inbox) > 0; {
 		var f frame
 		f, inbox = network.DecodeFrame(inbox)
@@ -250,6 +250,7 @@ func (r *guestRunner) take(e guest.Event) {
 // noteDial begins to track a connection that the server opens, and plans its timeout.
 func (r *guestRunner) noteDial(e guest.Event) {
 	r.conns[e.Conn] = &guestConn{id: e.Conn, peer: uint64(e.Address), commit: commitState{Database: db.Of("")}}
+	// Patience is how long the server waits for the reply to its dial.
 	r.plan(frame{Kind: shm.FrameTimedOut, At: e.At + int64(e.Patience), Conn: e.Conn})
 }
 

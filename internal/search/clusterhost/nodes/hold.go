@@ -110,14 +110,15 @@ func (in *injector) endHolds() {
 	for _, n := range in.roster.nodes {
 		in.collectPlaces(n)
 	}
-	in.livelock.faultsEnd(in.clock.Now)
-	in.holder.Left = time.Duration(in.clock.Now - in.holder.began)
+	in.livelock.faultsEnd(in.clock.Now)                            // livelock watches the servers' message rate.
+	in.holder.Left = time.Duration(in.clock.Now - in.holder.began) // how long the holds were possible
 	if !slices.ContainsFunc(in.targets(), func(n *node) bool { return n.program.Guest == nil }) {
 		in.outcome.addGap("holds, which no disturbed node can have", "only Go programs have them")
 	}
 }
 
-// allowHold tells a process, before it runs its next window of virtual time, from when it may hold a goroutine.
+// allowHold tells a process, before it runs its next window of virtual time, from when it may hold a goroutine. places
+// is in the process's shared memory: Counts makes it count passes, and Until is when its last hold ends.
 func (in *injector) allowHold(n *node, places *shm.Places) {
 	if d := in.disturbed; d == nil || !d.holds || d.ended || n.program.Guest != nil || n.isTest() {
 		return
@@ -207,15 +208,15 @@ func (in *injector) held(n *node, f frame) {
 	hold.Text = fmt.Sprintf("a goroutine is held for %v at", lasts)
 	in.record.drawn(&episode{fault: hold, lasts: lasts}, h.label())
 	in.clock.At(f.At+int64(in.net.MinLatency), func() { // The earliest time that no node has passed yet.
-		met := HoldKind
+		begunKind := HoldKind
 		if e.kind != "" && !current.ended && n.process == process && in.aimAt(e, n) {
 			in.begin(current, e)
 		}
 		if e.fault != nil && e.fault.Text != "" { // Text is empty if the fault did not begin.
-			met = e.kind
+			begunKind = e.kind
 		}
 		use := in.holder.Places[h.Place]
-		use.Held = append(use.Held, met)
+		use.Held = append(use.Held, begunKind)
 		in.holder.Places[h.Place] = use
 	})
 }

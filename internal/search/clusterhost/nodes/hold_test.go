@@ -80,14 +80,14 @@ func (l lastOf) Choose(c choice.Choice) int {
 func TestOnlyPausesAllowLongHolds(t *testing.T) {
 	c, a, _ := holding(t, lastOf{}, gracefulRestart)
 	require.Equal(t, 100*time.Millisecond, hold(c, a))
-	require.Equal(t, 200*time.Millisecond, sinceEpoch(int64(mayHoldFrom(c, a))), "the node rests after it")
+	require.Equal(t, 200*time.Millisecond, sinceEpoch(int64(mayHoldFrom(c, a))), "a pause must follow each hold")
 
 	c, a, _ = holding(t, lastOf{}, "pause")
 	require.Equal(t, 2500*time.Millisecond, hold(c, a))
 	advance(c, time.Second)
 	places := a.countedPlaces()
 	c.injector.calm()
-	require.Equal(t, time.Second, sinceEpoch(int64(places.Until)), "Calm ends it")
+	require.Equal(t, time.Second, sinceEpoch(int64(places.Until)), "ending the faults must end the hold")
 	require.False(t, places.Counts)
 }
 
@@ -133,7 +133,7 @@ func TestHoldsCountTowardsTheLimitOnFaultyNodes(t *testing.T) {
 	do(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
 	require.NotEqual(t, forbidden, mayHoldFrom(c, a))
 	c.injector.allowHold(b, &b.process.memory.Value.Places)
-	require.Equal(t, forbidden, b.countedPlaces().NotBefore, "both run in one window")
+	require.Equal(t, forbidden, b.countedPlaces().NotBefore, "b runs at the same time as a, which may hold")
 
 	hold(c, a)
 	advance(c, 5*time.Second)
@@ -146,7 +146,7 @@ func TestHoldsCountTowardsTheLimitOnFaultyNodes(t *testing.T) {
 func TestOnlyTheNodeThatARunFocusesOnHasHolds(t *testing.T) {
 	const forbidden = uint64(math.MaxUint64)
 	c, a, b := holding(t, lastOf{})
-	c.injector.pace.focus = 1
+	c.injector.pace.focus = 1 // the run focuses its faults on b
 	require.Equal(t, forbidden, mayHoldFrom(c, a))
 	require.NotEqual(t, forbidden, mayHoldFrom(c, b))
 	b.program.Guest = &control.Guest{}

@@ -43,7 +43,7 @@ func TestTheTagChoosesAmongInstalledVersions(t *testing.T) {
 			p, err := l.images.choose(dockerapi.Image{Product: c.product, Version: c.version})
 			require.NoError(t, err)
 			require.Equal(t, c.want, p.Version, c)
-			require.Equal(t, !c.matches && run == 0, len(l.Notices()) == 1, "a mismatch is said once: %v", c)
+			require.Equal(t, !c.matches && run == 0, len(l.Notices()) == 1, "a mismatch is reported once: %v", c)
 		}
 	}
 	_, err := (&images{}).choose(dockerapi.Image{Name: "redis:7", Product: redis, Version: "7"})

@@ -41,7 +41,7 @@ func PrepareLocal(ctx context.Context, wanted []LocalServer, docker bool, setup 
 		l.images, ports = findImages(), append(ports, DockerPort)
 		l.Docker = l.images.String()
 	}
-	l.Occupied = servers.OccupiedPort(ports)
+	l.Occupied = servers.OccupiedPort(ports) // a port on which a real program of this computer listens, or 0
 	var err error
 	runSetup := func() error { return servers.RunSetup(ctx, servers.Setup(setup), all) }
 	if i := slices.IndexFunc(wanted, LocalServer.IsSQLite); i >= 0 {

@@ -30,6 +30,7 @@ func (l *loop) play(ctx context.Context) {
 			l.outcome.timedOut, l.silence.explanation = true, l.explainTimeout()
 			return
 		}
+		// Horizon is the virtual time after which a test that still runs is abandoned.
 		if l.run.Horizon > 0 && l.clock.Passed() > l.run.Horizon && !l.roster.finished {
 			l.outcome.fail(ErrHorizon)
 			return
@@ -63,7 +64,7 @@ func (l *loop) extendsForLoad() bool {
 	}
 	var used time.Duration
 	for _, ended := range o.results {
-		used += ended.Sharing.CPU
+		used += ended.Sharing.CPU // Sharing is the run server's report about the process
 	}
 	for _, n := range l.roster.nodes {
 		if n.process != nil {

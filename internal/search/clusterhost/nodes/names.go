@@ -80,6 +80,7 @@ func (c *cluster) shareNames(n *node, m memory) {
 	}
 	m.Value.Realistic = c.net.Realistic
 	names.Resolver, names.Count = n.resolver, copy(names.Records[:], records)
+	// A fault may delay look-ups, make them fail, or put a number of dead addresses before the real addresses.
 	for _, fault := range n.lookupFaults {
 		names.Delay, names.Dead = max(names.Delay, fault.Delay), max(names.Dead, fault.Dead)
 		names.Fails = names.Fails || fault.Fails

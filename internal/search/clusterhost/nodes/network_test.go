@@ -122,7 +122,7 @@ func TestAOneWayPartitionLetsDataPassButNoHandshake(t *testing.T) {
 	require.True(t, arrives(c, b, a, shm.FrameData, 1))
 	require.False(t, arrives(c, a, b, shm.FrameData, 1))
 	do(t, c, splitOf("c", control.Links{}))
-	require.Len(t, a.Pending, 2, "another partition has let the handshake pass")
+	require.Len(t, a.Pending, 2, "adding a second partition must not release the handshake")
 	do(t, c, control.Request{Action: control.Heal})
 	require.Len(t, a.Pending, 3)
 	require.Len(t, b.Pending, 1)
@@ -322,7 +322,7 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 		require.Equal(t, row.seconds*time.Second, sinceEpoch(a.Pending[0].At).Truncate(time.Second), name)
 		c.net.SetPartitions(nil)
 		isData := func(f frame) bool { return f.Kind == shm.FrameData }
-		require.False(t, slices.ContainsFunc(b.Pending, isData), "%s: a socket that has ended sends again", name)
+		require.False(t, slices.ContainsFunc(b.Pending, isData), "%s: a closed socket must not retransmit", name)
 	}
 }
 

@@ -44,7 +44,7 @@ type node struct {
 	code    int             // code is the exit code of that process.
 	frozen  bool            // frozen says that the test has paused its container, apart from any fault.
 	ending  bool            // ending says that the exit of the process is expected.
-	// Excused says that the exit is expected only because the process has got a signal that does not ask it to stop,
+	// excused says that the exit is expected only because the process has got a signal that does not ask it to stop,
 	// such as SIGHUP.
 	excused bool
 	skew    int64  // skew is the offset of its wall clock, in nanoseconds.
@@ -106,7 +106,7 @@ func (c *cluster) launch(n *node, p *process) error {
 		run.Seed = c.run.seedOf(n)
 		run.Folder, run.View, run.Writes, run.MaxSteps = n.disk.Folder, shm.View{}, nil, 0 // Its disk confines it.
 		tag = run.Seed>>32%maxTag + 1
-		if n.program.Function == 0 {
+		if n.program.Function == 0 { // The node runs its own binary, not a function of the test binary.
 			run.Binary = n.binary
 			memory.Value.Program = 1
 		}
@@ -149,7 +149,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 	if n.isTest() && c.run.Test.Prepare != nil {
 		c.run.Test.Prepare(command)
 	}
-	if n.isTest() && c.run.hasSecondModel() {
+	if n.isTest() && c.run.hasSecondModel() { // The run replays a failure stored with an earlier machine model.
 		command.Env = append(command.Env, control.SecondModelVariable+"=1")
 	}
 	if !n.isTest() {
@@ -210,7 +210,7 @@ func (n *node) due() int64 {
 	return n.next
 }
 
-// exitReply returns what is known of a program that has ended.
+// exitReply returns what is known of a program that has ended. Off says that its machine has no power.
 func (n *node) exitReply() control.Reply {
 	return control.Reply{Code: n.code, Output: n.printed(), Off: n.Off}
 }

@@ -40,6 +40,7 @@ func (c *cluster) recordOutput(n *node, ended bool) {
 	}
 	n.outputRecorded += int64(len(text))
 	for line := range bytes.Lines(text) {
+		// latest has the time of each node's latest event in the trace.
 		c.record.latest[n.Endpoint] = max(c.record.latest[n.Endpoint], n.woke)
 		c.record.add(n.woke, n.Name, trace.Log, 0, string(bytes.TrimRight(line, "\r\n")))
 	}

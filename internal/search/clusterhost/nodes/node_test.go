@@ -29,5 +29,6 @@ func TestIsServerTrafficOnlyBetweenServersOfOneDatabase(t *testing.T) {
 	require.False(t, isServerTraffic(python, python))
 	require.False(t, isServerTraffic(installed("", "pgbouncer"), postgres))
 	require.False(t, isServerTraffic(installed("", "redis-cli"), redis))
-	require.False(t, isServerTraffic(&node{program: control.Request{Program: "./postgres"}}, postgres), "it is in Go")
+	// A program that is not a guest is written in Go, and so is no database server, whatever its name.
+	require.False(t, isServerTraffic(&node{program: control.Request{Program: "./postgres"}}, postgres), "a Go program")
 }

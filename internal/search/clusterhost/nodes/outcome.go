@@ -55,6 +55,7 @@ func (o *outcome) readLog(n *node) {
 	reports, err := n.process.log.Read()
 	o.fail(err)
 	for _, a := range reports {
+		// n.Ran is the virtual time up to which the node has run.
 		a.Node, a.At = n.Name, time.Duration(max(n.Ran, n.process.began)-epoch)
 		o.asserted = append(o.asserted, a)
 		o.record.asserted(a)
@@ -64,6 +65,8 @@ func (o *outcome) readLog(n *node) {
 
 // result combines what the processes have done.
 func (o *outcome) result(test *overlay.Result) overlay.Result {
+	// Ran says that the test was found, Left counts the goroutines that it has left behind, and Exhausted says that it
+	// has used up its steps.
 	all := overlay.Result{
 		Passed: test.Passed && !o.timedOut && !o.failed, TimedOut: o.timedOut,
 		Output: test.Output, Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
@@ -84,8 +87,8 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		all.Steps += r.Steps
 		all.Sharing.CPU += r.Sharing.CPU
 		all.Points += r.Points
-		all.Changes += r.Changes
-		all.Blocked += r.Blocked
+		all.Changes += r.Changes // switches between goroutines
+		all.Blocked += r.Blocked // system calls so slow that other goroutines ran meanwhile
 		all.ReadsClock = all.ReadsClock || r.ReadsClock
 		all.LongWrites += r.LongWrites
 		all.ShortReads = append(all.ShortReads, r.ShortReads...)

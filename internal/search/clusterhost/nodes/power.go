@@ -37,7 +37,7 @@ func (in *injector) schedulePowerCut(n *node) {
 		return uint64(first + in.choices.choose(choice.Fault, label+what, first))
 	}
 	how := in.choices.weighted(choice.Fault, label+"how", []uint32{1, 6, 6, 4, 1})
-	n.powerEnds = how != powerRemains
+	n.powerEnds = how != powerRemains // The power fails at the latest when the program ends.
 	switch how {
 	case powerFailsAtOperation:
 		after := in.choices.choose(choice.Fault, label+"after", 2) == 1
@@ -95,7 +95,7 @@ func (in *injector) noteLosses(n *node, lost nodedisk.Lost) {
 	for _, loss := range lost.Losses {
 		fault.Lost = append(fault.Lost, overlay.Loss{What: loss.What, Stack: overlay.ParseStack(loss.Stack)})
 	}
-	for _, name := range lost.Outside {
+	for _, name := range lost.Outside { // files that have changed without the simulator's knowledge
 		what := name + " was changed by C code or another program, and is kept as it is"
 		fault.Lost = append(fault.Lost, overlay.Loss{What: what})
 	}

@@ -128,6 +128,7 @@ func (p *Programs) build(ctx context.Context, folder, program, binary string) er
 	}
 	var batch *binaries.Batch
 	if !released {
+		// Take the binary from the cache if it is unchanged. Otherwise batch.Build builds it, and batch.Keep caches it.
 		batch = binaries.Restore(ctx, p.Cache, binaries.Recipe{Overlay: o, Flags: p.Flags},
 			binaries.Target{Folder: in, Package: target, Binary: binary})
 	}

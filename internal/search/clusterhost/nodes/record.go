@@ -70,7 +70,7 @@ func (r *record) add(at int64, lane string, kind trace.Kind, cause uint64, text 
 
 // sent records that a frame, such as a packet, leaves a node, and returns the ID of the event.
 func (r *record) sent(from, to *network.Endpoint, f frame) uint64 {
-	if r == nil || f.Kind == shm.FrameTaken {
+	if r == nil || f.Kind == shm.FrameTaken { // FrameTaken is only flow control
 		return 0
 	}
 	r.latest[from] = max(r.latest[from], f.At)
@@ -82,6 +82,7 @@ func (r *record) granted(n *node, frames []frame, until int64) {
 	if r == nil {
 		return
 	}
+	// n.next is when the node would run without a frame, and n.resumed is the end of its latest pause.
 	from := min(n.next, until)
 	if len(frames) > 0 {
 		from = min(from, frames[0].At)

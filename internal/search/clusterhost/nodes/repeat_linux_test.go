@@ -48,6 +48,7 @@ func TestOneSeedRepeatsAnyCluster(t *testing.T) {
 func requireOneHash(t *testing.T, run Run, seed uint64, runs int) {
 	const inMemory = "/dev/shm"
 	run.Test.Seed, run.Test.DelaySeed = seed, seed
+	// One in 1000 points has a delay, and one in 16 goroutines has a scheduling priority.
 	run.Test.Strategy = overlay.Strategy{Every: 1000, Ranked: 16}
 	folders, atOnce := []string{os.TempDir()}, []int{1, 2 * runtime.NumCPU()}
 	if fileSystem(t, inMemory) != fileSystem(t, os.TempDir()) {
@@ -70,7 +71,7 @@ func requireOneHash(t *testing.T, run Run, seed uint64, runs int) {
 		}
 	}
 	t.Logf("a run has %d power cuts", cuts)
-	require.Len(t, times, 1, "runs by their hash")
+	require.Len(t, times, 1, "all runs must have the same trace hash")
 }
 
 // repeat returns the results of runs with the faults of one seed. It runs atOnce of them concurrently.

@@ -108,6 +108,7 @@ func repeatAs(t *testing.T, user int, source, folder, binary, tests string) (res
 func repeatHere(t *testing.T, source, binary string, tests []string) {
 	results := map[string]repetition{}
 	for _, test := range tests {
+		// The strategy delays one in 1000 points, and gives one in 16 goroutines a scheduling priority.
 		run := Run{Programs: &Programs{Folder: t.TempDir()}, Test: overlay.Run{
 			Binary: binary, Folder: source, Test: "^" + test + "$", Timeout: 10 * time.Minute,
 			Env: []string{control.TestVariable + "=1"}, Strategy: overlay.Strategy{Every: 1000, Ranked: 16},

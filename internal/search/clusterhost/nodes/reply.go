@@ -33,6 +33,7 @@ func isReplyKind(kind string) bool {
 // the built-in workloads of sim/cluster. Other tests may rely on these faults doing no more than they have asked for.
 func (in *injector) impliesReplies() bool {
 	hasGuest := slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.guest != nil })
+	// The last condition holds in the replay of a failure that simulation version 1 or 2 has stored.
 	return in.disturbed.ofWorkload || hasGuest || in.run.hasSecondModel()
 }
 
@@ -183,6 +184,7 @@ func (rf *replyFaults) transmit(from, to *node, f frame) {
 			rf.drawSlowReply(from, to, conn.Request, f)
 		}
 		conn.Replied = true
+		// While the test sends concurrent requests, note a deadlock, a serialization failure or a violated constraint.
 		if rf.delays.concurrent && server.database().HasConflict(f.Data) {
 			rf.delays.conflict = true
 		}
@@ -271,7 +273,7 @@ func (rf *replyFaults) disturbReply(r reply) {
 // or from an installed server, where leases are kept. Otherwise nodes are paused as a whole.
 func (rf *replyFaults) mayPauseReader(r reply) bool {
 	if r.client.isTest() {
-		return len(rf.injector.disturbed.chosen) == 0
+		return len(rf.injector.disturbed.chosen) == 0 // Faults are not restricted to chosen nodes.
 	}
 	return r.server.program.Guest != nil && r.client.program.Guest == nil &&
 		slices.Contains(rf.injector.targets(), r.client)
@@ -343,6 +345,7 @@ func (rf *replyFaults) loseReply(r reply, how int) {
 	}
 	rf.addReplyFault(lostReply, r.server, r.At, fmt.Sprintf("its %v %s", r, text))
 	rf.net.Send(r.server.Endpoint, r.client.Endpoint, end)
+	// Ran is the virtual time up to which the server has run.
 	noticed := max(r.At+int64(rf.net.MinLatency), r.server.Ran)
 	rf.net.Arrive(r.server.Endpoint, frame{Kind: shm.FrameReset, At: noticed, Conn: r.Conn, Peer: r.client.Address})
 	rf.lost[r.Conn] = r.client
@@ -419,7 +422,7 @@ func (rf *replyFaults) drawSlowReply(server, client *node, request []byte, f fra
 		return
 	}
 	r := rf.replyOf(server, client, request, f)
-	if r.class == dbwire.Prompt {
+	if r.class == dbwire.Prompt { // This reply only lets the client run its statement, and must not be delayed.
 		return
 	}
 	if delay := rf.delays.drawReplyDelay(r); delay > 0 {

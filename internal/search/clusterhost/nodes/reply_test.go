@@ -81,6 +81,7 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 		{lostReply, firstOf{post, lostByEOF}, "accept close", ""},
 		{lostReply, firstOf{post, lostAfterStart}, "accept fir close", ""},
 		{lostReply, firstOf{post, lostBeforeEnd}, "accept firs close", ""},
+		// The answers 3 and 4 choose delays of 2 s and 12 s.
 		{stalledReply, firstOf{post, 3}, "accept first@2s second@2s close@2s", "accept first@1s second@1s close@1s"},
 		{stalledReply, firstOf{"TCP handshake", 4}, "accept@12s first@12s second@12s close@12s", ""},
 		{
@@ -124,7 +125,7 @@ func TestADialGetsOneResponseAlthoughItsServerLosesPowerInAStall(t *testing.T) {
 	for life := range time.Duration(3) {
 		if life > 0 {
 			c.replies.powerOff(server)
-			server.Off = false
+			server.Off = false // the power is back
 			advance(c, life*3*time.Second)
 		}
 		require.Contains(t, received(server, 1), "connect")
@@ -160,8 +161,9 @@ func TestGeneralFaultsHitSingleRepliesOnlyWithGuestsOrWorkloads(t *testing.T) {
 		prepare func(*rig)
 		faults  int
 	}{
-		"Go programs":         {control.Disturb, func(*rig) {}, 0},
-		"a workload":          {control.DisturbWorkload, func(*rig) {}, 1},
+		"Go programs": {control.Disturb, func(*rig) {}, 0},
+		"a workload":  {control.DisturbWorkload, func(*rig) {}, 1},
+		// SecondModel marks the replay of a failure that was stored with an earlier version of the simulated machine.
 		"an earlier failure":  {control.Disturb, func(c *rig) { c.run.Test.SecondModel = true }, 1},
 		"an installed server": {control.Disturb, func(c *rig) { c.roster.named("b").guest = &guestNode{} }, 1},
 	} {

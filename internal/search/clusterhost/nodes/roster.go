@@ -10,7 +10,7 @@ import (
 type roster struct {
 	test      *node            // the first node, which runs the test itself
 	nodes     []*node          // in the order in which they were added
-	byAddress map[uint64]*node // includes the previous addresses of nodes that have vanished
+	byAddress map[uint64]*node // includes the previous addresses of nodes that a fault has moved to a new address
 	names     nameService
 	finished  bool // whether the test has ended; its process may still run
 	muted     bool // whether reports leave out the traffic of guests, which then get no delays
@@ -41,6 +41,7 @@ func (r *roster) servers() []*node {
 	return slices.DeleteFunc(slices.Clone(r.nodes), func(n *node) bool { return !n.isServer() })
 }
 
+// isServer reports whether the node has a program that is not expected to end by itself.
 func (n *node) isServer() bool { return n.hasProgram() && !n.program.Ends }
 
 // firstDue returns the two earliest of the times at which the nodes next have something to do.

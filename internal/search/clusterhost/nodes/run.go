@@ -83,7 +83,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	c, l, h := r.assemble(ctx, folder, cpu)
 	go c.watchdog.watch(ctx)
 	go c.watchdog.measure(ctx)
-	if r.Test.IgnoresLoad {
+	if r.Test.IgnoresLoad { // the timeout leaves out the waits for a core or a disk
 		c.outcome.cpuLimit = r.Test.Timeout
 	}
 	r.Test.Timeout, r.Test.IgnoresLoad = processTime, false
@@ -116,7 +116,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	result.Stuck, result.Guests, result.ClockShift = l.silence.explanation, c.guests.results(), r.Test.ClockShift
 	result.Sharing.Slept = c.watchdog.meter.Slept()
 	if excused {
-		result.Left = 0
+		result.Left = 0 // the number of leaked goroutines
 	}
 	return result, nil
 }

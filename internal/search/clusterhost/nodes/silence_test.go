@@ -17,6 +17,7 @@ import (
 // silentFor advances the clock in steps of tick, as the timer of a node would, while the test's process stays blocked
 // (silent). It returns the virtual time after which the test counts as stuck.
 func silentFor(c *rig, tick time.Duration) time.Duration {
+	// Ran is the virtual time up to which the test's process has run.
 	for c.roster.test.Ran = c.clock.Now; !c.loop.isTestStuck(c.clock.Now+int64(tick), never); c.clock.Step++ {
 		c.clock.Now += int64(tick)
 	}
@@ -31,7 +32,7 @@ func TestTheWaitOfASilentTestIsLimitedByTheHostsSteps(t *testing.T) {
 		require.Equal(t, want, silentFor(c, tick).Truncate(time.Minute), tick)
 	}
 	c, _, _ := threeServers(choice.NewSeeded(1))
-	c.run.Test.SecondModel = true
+	c.run.Test.SecondModel = true // as for failure files that were recorded with an earlier model of the simulation
 	require.Equal(t, 10*time.Minute, silentFor(c, time.Second), "earlier failures replay as recorded")
 }
 

@@ -42,6 +42,7 @@ func (h *controller) useSQLite(n *node, r control.Request) (reply control.Reply,
 	switch {
 	case r.Action == control.ReadSQLite:
 		var content sqlite.Content
+		// Omit the rows of tables with more than r.Number bytes, and of the tables that r.Args names.
 		content, err = s.Read(d, func(t sqlite.Table) bool {
 			return t.Bytes <= int64(r.Number) && !slices.Contains(r.Args, t.Name)
 		})

@@ -49,6 +49,7 @@ func (c *cluster) startSQLite(n *node, r control.Request) error {
 // sqliteRunner replies to the announcements that arrive at a sqliteNode. It runs within the host.
 type sqliteRunner struct{ *guestRunner }
 
+// wait handles the frames of the next window of virtual time. It returns false when the node has stopped.
 func (r sqliteRunner) wait() bool {
 	shared := r.process.memory.Value
 	for inbox := shared.Inbox[:shared.Received]; len(inbox) > 0 && r.granted && !r.stopped; {

@@ -35,7 +35,8 @@ type Transfer struct {
 	Database                   *dbwire.Database // the database of the other node; it has no Kind for other programs
 }
 
-// observe passes a frame of a node to Service.Observe, unless its peer is the host or does not exist.
+// observe passes a frame of a node to Service.Observe, unless its peer is the host or does not exist. Service.Read also
+// gets the data of a sent frame, unless it is from or to a database.
 func (c *cluster) observe(n *node, f frame, sent bool) {
 	if c.run.Local == nil || c.run.Local.Service == nil || c.run.Local.Service.Observe == nil {
 		return

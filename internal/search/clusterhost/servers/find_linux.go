@@ -27,7 +27,8 @@ type installation struct {
 	missing      string     // the error message if it is not installed
 	followsLinks bool       // Resolve symbolic links, because the server's other files are near its real binary.
 	versionArgs  []string
-	// identify returns the Engine of a program, given what the program prints for versionArgs.
+	// identify returns the Engine of a program, given what the program prints for versionArgs. The type plain is the
+	// Engine of a program that needs no preparation; the other engines embed it.
 	identify func(p plain, printed string) (Engine, error)
 }
 

@@ -52,7 +52,8 @@ func countInitialization(key string) (earlier initialized, keep bool) {
 }
 
 // runEntryPoint implements Engine.Initialized, given the files of a new server and a function that edits their copy.
-// The result is the same whether the server has run or a snapshot is used.
+// The result is the same whether the server has run or a snapshot is used. The type plain is the basic Engine of a
+// server program, which the other engines embed.
 func (p plain) runEntryPoint(
 	ctx context.Context, s dockerapi.Server, empty *guest.Snapshot, edit func(*guest.Folder) error,
 ) (_ *guest.Folder, log string, _ error) {
@@ -63,6 +64,7 @@ func (p plain) runEntryPoint(
 		return folder, earlier.log, err
 	}
 	if err = edit(folder); err == nil {
+		// RunAlone runs the server outside of any cluster.
 		err = p.RunAlone(ctx, folder, s.Args, 0, func(server *guest.Alone) (err error) {
 			log, err = s.Initialize(server.Dial)
 			return err

@@ -31,6 +31,7 @@ var postgresInstallation = installation{
 		"or add the folder of the program postgres to PATH",
 	followsLinks: true, versionArgs: []string{"--version"},
 	identify: func(p plain, printed string) (Engine, error) {
+		// IgnoresProcessor says that the server does not depend on addresses, the cycle counter or cpuid.
 		p.Args, p.IgnoresProcessor = []string{"-D", "."}, true
 		// The name of a WAL segment begins with its timeline ID, and so with 0. The relation cache file is kept because
 		// a first session takes long to build it.
@@ -40,7 +41,7 @@ var postgresInstallation = installation{
 }
 
 // postgresEngine is the Engine for PostgreSQL. It prepares the data files from which the server of a node starts.
-// Engine documents its exported methods.
+// Engine documents its exported methods. It embeds plain, the Engine of a program that needs no preparation.
 type postgresEngine struct{ plain }
 
 // postgresConf makes a run cheap, and keeps the server in its folder. None of it changes what a transaction sees.
@@ -86,7 +87,7 @@ func (p postgresEngine) Migrated(
 	if err != nil {
 		return nil, err
 	}
-	empty, err := p.empty(ctx, dockerapi.Bytes)
+	empty, err := p.empty(ctx, dockerapi.Bytes) // Bytes is the locale C.
 	if err != nil || len(migrations) == 0 && !slices.ContainsFunc(args, standbyLimits.MatchString) {
 		return empty, err
 	}

@@ -15,12 +15,13 @@ var redisInstallation = installation{
 	missing: "neither Redis nor Valkey is installed: install the package redis-server, " +
 		"or add the folder of redis-server or valkey-server to PATH",
 	versionArgs: []string{"--version"},
+	// The type plain is the Engine of a program that needs no preparation. printed is the output of versionArgs.
 	identify: func(p plain, printed string) (Engine, error) {
 		if strings.HasPrefix(printed, "Valkey") {
 			p.Name = "Valkey"
 		}
 		p.Args = []string{"--bind", "0.0.0.0", "--protected-mode", "no", "--save", "", "--jemalloc-bg-thread", "no"}
-		p.IgnoresProcessor = true
+		p.IgnoresProcessor = true // The server does not depend on addresses, the cycle counter or cpuid.
 		return redisEngine{p}, p.setVersion(printed, "7")
 	},
 }

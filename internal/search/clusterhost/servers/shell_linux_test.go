@@ -18,7 +18,7 @@ import (
 func TestMain(m *testing.M) {
 	leftovers.RunGuardIfAsked()
 	RunSetupIfAsked()
-	// DialInSetup runs this binary as a setup command, a shell command that prepares a database server.
+	// The helper dialInSetup runs this binary as a setup command, a shell command that prepares a database server.
 	if network, address, ok := strings.Cut(os.Getenv("DIAL"), " "); ok {
 		if _, err := net.Dial(network, address); err != nil {
 			os.Exit(1)

@@ -103,7 +103,8 @@ func Last() (last Search, _ error) {
 
 // Home returns the folder in which a search checks whether a failure is accepted. Usually that is the folder of the
 // failure's file. If the file is in the output folder of a search, or outside its package, it is the package's failure
-// folder. failures is the value of gotest.Package.Failures.
+// folder. failures is the value of gotest.Package.Failures. A scenario that begins with search.GroupPrefix is a group
+// of `windtunnel races`, and has no package.
 func Home(ctx context.Context, kept findings.Kept, failures string) (string, error) {
 	folder, err := filepath.Abs(filepath.Dir(kept.Path))
 	path, _, _ := search.TestOf(kept.File.Scenario)
@@ -159,7 +160,7 @@ func Add(kept findings.Kept, samples verdict.Samples, home, reason string) (list
 }
 
 // OfTest returns the failures that a folder accepts for the test of a scenario, or for another test that runs in the
-// same process.
+// same process. A failure file also applies to the tests in its setting Also, which have had the same failure.
 func OfTest(folder, scenario string) (failures []explore.File, _ error) {
 	accepted, err := gotest.ReadAccepted(folder)
 	own := testsOf(scenario)
@@ -180,7 +181,8 @@ func OfTest(folder, scenario string) (failures []explore.File, _ error) {
 	return failures, err
 }
 
-// testsOf returns the top-level tests of a scenario, each with its package.
+// testsOf returns the top-level tests of a scenario, each with its package. A scenario has one test, or several
+// neighbors, which run together in one process.
 func testsOf(scenario string) (tests []string) {
 	path, name, _ := search.TestOf(scenario)
 	names := gotest.Neighbors(name)

@@ -46,9 +46,9 @@ type Replayer struct {
 
 // Replay is what the replay of a file has shown.
 type Replay struct {
-	IsGone bool
-	Remark string // what happens instead of a failure that is gone, or why the file was not replayed
-	search.Measured
+	IsGone          bool
+	Remark          string // what happens instead of a failure that is gone, or why the file was not replayed
+	search.Measured        // which values of the failure's message vary
 }
 
 // Replay replays a failure file. If only another command can replay the file, Replay assumes that it still fails. seen
@@ -60,7 +60,7 @@ func (r *Replayer) Replay(
 	switch with, err := run.WithOf(kept.File); {
 	case err != nil:
 		return Replay{}, search.ErrorIn(kept.Path, err)
-	case c.Loop != "":
+	case c.Loop != "": // the failure was found by repeating plain go test, and has no schedule
 		return Replay{Remark: "only a loop of go test has had it"}, nil
 	case with.Setup != "":
 		return Replay{Remark: "it needs its setup command"}, nil

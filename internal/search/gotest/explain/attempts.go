@@ -76,7 +76,7 @@ func attempts(pauses []pause) []attempt {
 }
 
 // confirm looks for a simple attempt in which most runs fail, and returns its result. The last resort is to impose the
-// whole order of the failing run. try runs the test at most runs times.
+// whole order of the failing run. try runs the test at most runs times, and returns how many of those runs have failed.
 func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirmation {
 	best, mostFailed := attempt{pauses: pauses}, 0
 	for _, a := range attempts(pauses) {

@@ -80,6 +80,7 @@ func (f Finding) Brief(width int) []screen.Line {
 		f.briefReproduction(b)
 		return b.lines
 	}
+	// A Note says why the failure may be no bug.
 	if f.Note != "" {
 		b.add(screen.Plain, fmt.Sprintf("  %s: %s", account.Doubtful, f.Note))
 	}
@@ -111,6 +112,7 @@ func (f Finding) short(name string) string {
 }
 
 func (f Finding) tone() screen.Tone {
+	// Counts reports whether the finding makes the search fail: it is not accepted, and has no Note.
 	if f.Counts() {
 		return screen.Failure
 	}
@@ -149,7 +151,9 @@ func (f Finding) briefCause(b *block) {
 	if f.Inexact {
 		b.add(screen.Plain, notExact)
 	}
-	if f.Loop != nil { // These lines contain commands, so they must not be folded.
+	// Loop is set if the failure has occurred under plain go test. Its lines contain commands, so they must not be
+	// folded.
+	if f.Loop != nil {
 		loop, text := *f.Loop, &strings.Builder{}
 		loop.Output = gotest.LastLines(loop.Output, maxMessageLines)
 		loop.write(text, f.Kind)
@@ -175,7 +179,7 @@ func (f Finding) briefDelays(b *block) {
 	const maxDelays = 3
 	describe := func(d narrative.Delay) string {
 		place := d.Place
-		if d.Shown != nil {
+		if d.Shown != nil { // a caller that is shown instead of a line in a logger or a wrapper
 			place = d.Shown.Place
 		}
 		return fmt.Sprintf("when %s is delayed %s %s", f.short(d.Goroutine), d.When, place)
@@ -198,7 +202,8 @@ func (f Finding) briefDelays(b *block) {
 	}
 }
 
-// briefReproduction adds what plain Go does, and the next commands.
+// briefReproduction adds what plain Go does, and the next commands. Native is the result of plain go test, and Plain is
+// the failing calls of ops.Check, written as a plain Go test.
 func (f Finding) briefReproduction(b *block) {
 	switch {
 	case f.Native != nil:

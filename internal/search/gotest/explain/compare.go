@@ -29,6 +29,7 @@ func Describe(
 	ctx context.Context, t run.Test, cause *explore.Failure, choices explore.Choices,
 ) (narrative.Narrative, error) {
 	a, err := t.Describe(ctx, choices)
+	// t.Programs says that the test generates its calls with package sim/ops.
 	if err != nil || a.Run.Nodes > 0 || t.Programs || len(a.Delays) > narrative.MaxDelays {
 		return a, err
 	}
@@ -37,7 +38,8 @@ func Describe(
 		if r, err := logged(ctx, t, withoutDelays(choices)); err == nil && r.Failure == nil {
 			a.Compare(r.Result)
 		}
-	case a.Usual() && verdict.SymptomOf(cause) != verdict.DataRace: // A data race names its two lines by itself.
+	// Usual reports whether the run has the conditions of the baseline. A data race names its two lines by itself.
+	case a.Usual() && verdict.SymptomOf(cause) != verdict.DataRace:
 		if r, ok := findRemedy(ctx, t, a, choices); ok {
 			a.Compare(r.Result)
 			if r.Failure != nil {
@@ -79,6 +81,7 @@ func findRemedy(
 	until, subtest, failing := time.Now().Add(remedyFor), firstFailed(a.Run), narrative.FailingGoroutines(a.Run)
 	points := narrative.PointsBeforeFailure(a.Run)
 	slices.Reverse(points)
+	// The suspects are the operations on which the failing goroutine's last operations depend, so they come first.
 	for _, d := range remedies(t.Package, slices.Concat(a.Suspects, points)) {
 		with := withDelay(choices, d)
 		r, err := t.Run(ctx, run.Options{Chooser: choice.NewReplayer(with, nil)})
@@ -106,7 +109,7 @@ func firstFailed(r overlay.Result) string {
 
 // remedies returns the delays that may make a failing run pass: a yield to all other goroutines, and a stall of 5 ms,
 // at each goroutine's first point on each line of the module. All yields come before the stalls, and both follow the
-// order of points.
+// order of points, which are the points that the run has passed.
 func remedies(p gotest.Package, points []overlay.Taken) []overlay.Delay {
 	type pass struct { // a goroutine's visit to a line
 		goroutine uint32

@@ -156,7 +156,7 @@ func (x Explainer) Confirm(
 		built.until = func(output []byte) bool { return verdict.Logged(output, cause.Key) }
 	}
 	var env []string
-	if a.Collected {
+	if a.Collected { // garbage was collected during a delay
 		env = []string{collectVariable + "=1"}
 	}
 	r := plainRunner{
@@ -170,7 +170,7 @@ func (x Explainer) Confirm(
 		},
 		limit: maxAttemptsFor,
 	}
-	if x.Share != 0 {
+	if x.Share != 0 { // the time budget for one failure
 		r.limit = min(max(x.Share/3, minAttemptsFor), maxAttemptsFor)
 	}
 	r.until = time.Now().Add(r.limit)
@@ -233,7 +233,7 @@ func waitOf(a narrative.Narrative, cause *explore.Failure) time.Duration {
 // cannotConfirm returns why plain go test cannot show a failure, or nil.
 func cannotConfirm(t run.Test, a narrative.Narrative, cause *explore.Failure) error {
 	switch {
-	case t.With != nil:
+	case t.With != nil: // the servers of --with
 		return errors.New("its simulated servers need `windtunnel test`")
 	case a.Run.Nodes > 0:
 		return errors.New("its nodes need `windtunnel test`")
@@ -243,7 +243,7 @@ func cannotConfirm(t run.Test, a narrative.Narrative, cause *explore.Failure) er
 		return fmt.Errorf("it waits for %v, in real time", waitOf(a, cause).Round(time.Second))
 	case len(a.Run.Delays) == 0 && len(a.ShortReads) > 0:
 		return errors.New("it cannot split a write")
-	case len(a.Run.Delays) == 0 && !a.Began.IsZero():
+	case len(a.Run.Delays) == 0 && !a.Began.IsZero(): // the run began at another time than the default
 		return errors.New("it cannot set the time of day")
 	case cause.Invariant:
 		return errors.New("assertions fail only under `windtunnel test`")

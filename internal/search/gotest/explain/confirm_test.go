@@ -173,7 +173,8 @@ func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 		},
 	})
 	pauses := pausesOf(inModule(module), a)
-	require.Equal(t, "a sleep of 20ms at cache.go:31 and cache.go:52", sleeps(sleeping(pauses)), "at the delays")
+	require.Equal(t, "a sleep of 20ms at cache.go:31 and cache.go:52", sleeps(sleeping(pauses)),
+		"at first, only the delays have sleeps")
 	all := scheduled(pauses, map[int]bool{2: true, 3: true})
 	require.Equal(t, "sleeps of 20ms at cache.go:31 and 40ms at cache.go:52", sleeps(sleeping(all)))
 	require.Equal(t, "a sleep of 20ms at cache.go:52", sleeps(sleeping(scheduled(pauses, map[int]bool{3: true}))))
@@ -308,7 +309,8 @@ func TestTheClearestExplanationIsShown(t *testing.T) {
 		return a
 	}
 	fails := func(failed int) *Confirmation { return &Confirmation{Runs: 20, Failed: failed} }
-	order := []Explanation{ // each is clearer than the next one
+	// Each explanation is clearer than the next one. Native is the result of the confirmation by plain go test.
+	order := []Explanation{
 		{Narrative: delayedAt(1), Native: fails(19)},
 		{Narrative: delayedAt(1), Native: fails(12)},
 		{Narrative: delayedAt(1, 2), Native: fails(20)},

@@ -82,6 +82,7 @@ func (x Explainer) Explain(
 			break
 		}
 		found := planned.Record(ctx)
+		// Skip a run whose repetition has differed, or that has blocked outside the simulation.
 		if found.Diverged != nil || found.Outcome.Failure.Blocked {
 			continue
 		}
@@ -100,15 +101,18 @@ func (x Explainer) reduce(
 		t, found = reduced, single
 	}
 	full, cause := t, found.Outcome.Failure
+	// Outcome.NonDefault counts the run's delays and faults.
 	if verdict.IsWrongResult(cause) && found.Outcome.NonDefault > maxPaired {
 		found.File = shrinker{test: t, cause: cause}.dropLateDelays(ctx, found.File)
 	}
 	if t.Cluster && anomalyEnd(found.Outcome) > 0 {
-		// Abandon runs that outlast the failure by far. Most shrinking attempts pass, and would run the whole workload.
+		// Horizon is the virtual time at which a run is abandoned. Most shrinking attempts pass, and would otherwise
+		// run the whole workload.
 		t.Horizon = 2*cause.At + 2*time.Second
 		found.File = shrinker{test: t, cause: cause}.cutAfterAnomaly(ctx, found)
 	}
 	endless := verdict.SymptomOf(cause) == verdict.OutOfSteps || found.Outcome.Steps == t.MaxSteps
+	// t.Programs says that the test generates programs.
 	if endless && t.MaxSteps >= run.SpareSteps && !t.Programs {
 		t.MaxSteps -= run.SpareSteps - endlessSteps
 	}

@@ -147,6 +147,7 @@ func (f *Finding) Describe(a narrative.Narrative) {
 	if a.Passing != nil {
 		f.PassesWith, f.PassingSteps, f.PassingSubtest = a.Passing.Delays, a.Passing.Steps, a.Passing.Subtest
 	}
+	// The kind Timing says that a timer fires during the delay. NoTimeout says that this timer is no timeout.
 	if f.Kind == Timing && a.NoTimeout {
 		f.Kind = KindOf(a.Failure, nil)
 	}

@@ -18,6 +18,9 @@ import (
 // delayedLines returns a key for the lines at which goroutines must be delayed to cause a finding, or to make its test
 // pass. Findings with equal keys form a group. The key is empty if the finding must not be grouped.
 func (f Finding) delayedLines() string {
+	// Counts: the finding fails the search. Remark: it could not be fully shrunk, for example. Machines and Statements:
+	// the faults of a cluster's nodes, and the statements of its databases. Usual: the run has the conditions of the
+	// baseline, such as its date.
 	if !f.Counts() || f.Remark != "" || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() ||
 		len(f.Delays) > narrative.MaxDelays {
 		return ""
@@ -28,7 +31,9 @@ func (f Finding) delayedLines() string {
 			return ""
 		}
 		line := fmt.Sprint(f.Module, " ", i < len(f.Delays), " ", d.When, " ", d.Place)
-		if d.Shown != nil { // Unrelated code may share a line of a logger or a library.
+		// Shown is the caller at which a report shows a delay within a logger or a thin wrapper. Unrelated code may
+		// share a line of a logger or a library.
+		if d.Shown != nil {
 			line += " " + d.Shown.String()
 		} else if d.Origin == narrative.Dependency && len(d.Callers) > 0 {
 			line += " " + d.Callers[0].String()

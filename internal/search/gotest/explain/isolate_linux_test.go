@@ -32,10 +32,12 @@ func TestPlainRunsReachRealServersOnlyWithOutside(t *testing.T) {
 	require.NoError(t, err)
 	for _, outside := range []bool{false, true} {
 		test := run.Test{Name: t.Name(), Outside: outside, Profile: run.Profile{Timeout: time.Minute}}
+		// A native is a test binary that runs as ordinary Go. Outside allows it to connect to real servers.
 		result := (&native{binary: self}).run(t.Context(), test, []string{"STAND_IN=" + standIn.Addr().String()})
 		require.Equal(t, outside, result.Passed, result.Output)
 	}
 
+	// A connection that the simulation has refused is no reason to skip the confirmation by plain go test.
 	refused := narrative.Narrative{Notes: []string{"refused tcp " + standIn.Addr().String()}}
 	require.NoError(t, cannotConfirm(run.Test{}, refused, &explore.Failure{}))
 }

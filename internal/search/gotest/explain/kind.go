@@ -77,6 +77,7 @@ func NeedsLongDelays(f *explore.Failure, choices explore.Choices) bool {
 // needsTimers reports whether a goroutine is delayed while timers fire.
 func needsTimers(choices explore.Choices) bool {
 	for key, answer := range choices {
+		// A delay at a point (numbered from 1) lets timers fire for the time Kind.Stall.
 		if d, ok := gotest.DelayOf(key, answer); ok && d.Point != 0 && d.Kind.Stall() > 0 {
 			return true
 		}

@@ -76,7 +76,7 @@ func (w *watchedOutput) String() string { return string(w.text) }
 func (x Explainer) buildNative(
 	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
 ) (native, error) {
-	if x.Building != nil {
+	if x.Building != nil { // a hook that is called before the build; its result is called afterwards
 		defer x.Building(p)()
 	}
 	n := native{binary: p.BinaryIn(folder), copies: map[string]string{}}
@@ -90,6 +90,7 @@ func (x Explainer) buildNative(
 			return n, err
 		}
 	}
+	// p.Main is the folder of the main module, if that module replaces the package's module.
 	goMod := filepath.Join(cmp.Or(p.Main, p.Module), "go.mod")
 	if !p.Cached {
 		goMod = cmp.Or(gotool.Defaults(x.Overlay.Toolchain.Flags).Value("modfile"), goMod)

@@ -82,7 +82,7 @@ func pausesOf(pkg gotest.Package, a narrative.Narrative) []pause {
 		switch operation, at := p.site(pkg); {
 		case p.withinCall:
 			p.place = pkg.Place(gotest.Source{}, operation, at)
-		case d.Point == 0:
+		case d.Point == 0: // The goroutine is delayed at its start.
 			p.where, p.pass = inGoroutine, 0
 		case narrative.EndsGoroutine(operation):
 			p.where = atEnd
@@ -160,7 +160,7 @@ func sleepFor(d overlay.Taken, lasted time.Duration) time.Duration {
 // other delay.
 func longStall(d overlay.Taken) time.Duration {
 	switch {
-	case d.Point == 0 || d.Kind <= overlay.MaxStall:
+	case d.Point == 0 || d.Kind <= overlay.MaxStall: // The kinds up to MaxStall last at most 5 ms.
 		return 0
 	case d.Kind == overlay.Deadline: // Add time for the timer's effects to take place.
 		return d.Length.Round(time.Millisecond) + nativeSleep

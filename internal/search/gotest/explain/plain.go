@@ -79,6 +79,7 @@ func (x Explainer) WritePlain(
 			x.Flags = append(slices.Clip(x.Flags), "-race")
 		}
 	} else if text, _ := os.ReadFile(finding.File); opslib.IsDraft(text) { // plaintest.Write reports a read error.
+		// A draft is a test file that only `windtunnel test` builds.
 		source, err = typetest.WritePlain(ctx, text, x.Flags, finding)
 	} else {
 		source, err = plaintest.Write(ctx, t.Package.Folder, x.Flags, finding)
@@ -128,6 +129,7 @@ func (p PlainTest) comment(source plaintest.Source, a narrative.Narrative) strin
 // one after the other.
 func Specify(ctx context.Context, t run.Test, found program.Finding) (plaintest.Finding, error) {
 	f := plaintest.Finding{Finding: found}
+	// Play makes ops.Check run this program instead of generated programs.
 	play := run.Play{Test: found.Test, Programs: []string{found.Program}, Specify: true}
 	result, err := t.Run(ctx, run.Options{Chooser: choice.NewSeeded(1), Play: play})
 	if err != nil {

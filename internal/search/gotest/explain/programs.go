@@ -21,7 +21,7 @@ const triesOfProgram = 3
 func reduceProgram(
 	ctx context.Context, t run.Test, found explore.Found, limit time.Duration,
 ) (run.Test, explore.Found, bool) {
-	if !t.Programs {
+	if !t.Programs { // the test generates no programs
 		return t, found, false
 	}
 	described, err := t.Describe(ctx, found.File.Choices)
@@ -36,13 +36,15 @@ func reduceProgram(
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	only := t
+	// With CommonStarts, most runs share one initialization of the packages. A failure may be rarer then.
 	only.CommonStarts = !run.MayNeedOwnStart(found.File.Choices)
 	only.Name = regexp.QuoteMeta(name) + "/" + p.Reduce(func(programs []string) string {
 		return firstFailing(limited, t, run.Play{Test: name, Programs: programs}, cause)
 	}).String()
 	searched := only
-	// The program may have several failures.
+	// The program may have several failures. A run with another failure is postponed: it neither passes nor fails.
 	searched.Postpones = func(f *explore.Failure) bool { return !t.Same(f, cause) }
+	// With TwinEvery -1, no seed is run twice to check determinism.
 	reports, err := explore.Campaign{
 		Scenarios: []explore.Scenario{searched.Scenario(ctx)}, Base: found.Seed, For: limit, TwinEvery: -1,
 	}.Explore(ctx)

@@ -20,7 +20,8 @@ func (f Finding) race(b *strings.Builder) {
 	writeSteps(b, "the order in which it passes:", f.PassingSteps)
 }
 
-// delays writes the delays that decide whether the test fails.
+// delays writes the delays that decide whether the test fails. It says that none is needed only if the run has the
+// conditions of the baseline (Usual), and no interrupt has prevented the run that shows its delays (Undescribed).
 func (f Finding) delays(b *strings.Builder) {
 	switch {
 	case len(f.Delays) > narrative.MaxDelays:

@@ -20,7 +20,7 @@ const (
 )
 
 // Reuse explains a failure without shrinking it, if the single delay of an earlier explanation causes it, too. The
-// earlier delays may come from other tests.
+// earlier delays may come from other tests. An overlay.Taken is a delay that took place, with its stack.
 func (x Explainer) Reuse(
 	ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken,
 ) (e Explanation, ok bool) {
@@ -37,6 +37,8 @@ func CanReuse(ctx context.Context, t run.Test, found explore.Found, earlier []ov
 	return ok
 }
 
+// reuse tries each earlier delay alone. It leaves out tests that generate programs with ops.Check (t.Programs), run a
+// cluster, or have servers on localhost (t.With).
 func reuse(ctx context.Context, t run.Test, found explore.Found, earlier []overlay.Taken) (_ Explanation, ok bool) {
 	base := withoutDelays(found.File.Choices)
 	// Leave out delays that are longer than the failure has needed. They would change how it is classified, for example

@@ -75,7 +75,7 @@ func (s shrinker) dropNeedless(ctx context.Context, file, shrunk explore.File) e
 // dropLateDelays handles a test that fails a check and then hangs. It returns the failure without the delays after that
 // check, of which there may be thousands.
 func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore.File {
-	if s.test.Cluster || s.test.With != nil {
+	if s.test.Cluster || s.test.With != nil { // With has the servers that the test finds on localhost.
 		return file
 	}
 	r, err := s.test.Run(ctx, run.Options{Chooser: choice.NewReplayer(file.Choices, nil)})

@@ -80,7 +80,7 @@ func windtunnelSleep%[1]d() {
 
 // realSleep returns the statements that block a thread for length ms. Only Linux has syscall.Nanosleep.
 func realSleep() string {
-	if portable.On {
+	if portable.On { // a build that cannot use the features of Linux
 		return "windtunnelRuntime.SeededSleep(length * 1000000)"
 	}
 	return `left := windtunnelSyscall.NsecToTimespec(length * 1000000)

@@ -50,7 +50,7 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 		o.Outcome, text = search.NoFailure, o.Account.Conclusion(ts.hasAccepted())
 	}
 	untried := slices.Concat(ts.untried, unlooped, []string{"a longer --for"})
-	if !ts.loop.config.Beside {
+	if !ts.loop.config.Beside { // Beside allows simulated runs together with other tests of the package.
 		untried = append(untried, "simulated runs beside other tests (--no-loop)")
 	}
 	text = fmt.Sprintf("%s in %s and %s of go test\n  tried: %s\n  not tried: %s", text,
@@ -81,6 +81,7 @@ func (ts *targetSearch) account() account.Account { return ts.result.Account().P
 func (ts *targetSearch) otherRuns() account.Account {
 	a := ts.loop.account()
 	if a.Passed == 0 {
+		// Unsimulated has the gaps of the simulation that plain go test would close.
 		a = a.Plus(ts.result.Unsimulated)
 	}
 	hadRace := func(v *variant) bool { return v.binary.race && v.passed > 0 }
@@ -109,6 +110,7 @@ func add(total *search.Result, r search.Result) {
 	total.Unsimulated, total.NeighborRuns = total.Unsimulated.Plus(r.Unsimulated), total.NeighborRuns+r.NeighborRuns
 	total.Problems, total.Novelty = append(total.Problems, r.Problems...), total.Novelty.Plus(r.Novelty)
 	for _, f := range r.Findings {
+		// Unplaced identifies a failure without its line numbers.
 		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {
 			return o.Package == f.Package && topOf(o.Test) == topOf(f.Test) && o.Key == f.Key &&
 				o.Unplaced == f.Unplaced && (o.Accepted == "") == (f.Accepted == "") &&

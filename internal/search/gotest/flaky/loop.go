@@ -179,7 +179,7 @@ func (v *variant) count(e loop.Ended, limit time.Duration) {
 	case e.TimedOut():
 	case e.Failure != nil:
 		v.runs++
-	case e.Lost != "":
+	case e.Lost != "": // why the last round has no result
 		v.ended = e.Lost
 	case e.Passed > 0 && v.binary.first == nil && v.company == alone:
 		v.binary.first = &e
@@ -272,6 +272,7 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 		}
 		return ""
 	}
+	// Needs has a sentence for each condition without which the control runs have passed.
 	text := fmt.Sprintf("%v fails at %s, but %s", v, f.Key, s.Needs[len(s.Needs)-1])
 	fmt.Fprintf(l.config.Out, "not counted: %s\n", text)
 	l.uncounted = append(l.uncounted, text)
@@ -283,7 +284,7 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 	default:
 		v.ended = "no run passes"
 	}
-	return s.Aside
+	return s.Aside // the reason for which this artifact is set aside
 }
 
 // fewRuns is the longest streak of failing runs that is still attributed to chance in a flaky test.

@@ -28,6 +28,7 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 	if c.With.IsSet() {
 		return errors.New("the servers of --with exist only in the simulation")
 	}
+	// Plain returns the overlay with which plain go test is built.
 	if l.overlay, err = loop.Plain(ctx); err != nil {
 		return err
 	}

@@ -237,7 +237,8 @@ func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 	return doneStep{step: s, took: r.Took, runs: runs, unable: err != nil, hasSubtest: hasSubtest(r)}
 }
 
-// configOf returns the search configuration for a stage.
+// configOf returns the search configuration for a stage. With s.whole, a subtest runs together with its siblings. With
+// s.beside, the test runs in one process with other tests of its package.
 func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
 	c.Pattern, c.WholeSuites, c.Race, c.Beside = ts.pattern(s.whole), s.whole || s.beside, s.race, s.beside
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long

@@ -57,7 +57,7 @@ func TestAnotherMessageAtTheLoggedLineDoesNotEndTheSearch(t *testing.T) {
 			if c.Race {
 				f = withRace
 			}
-			if !c.Postpones(f) {
+			if !c.Postpones(f) { // A postponed failure is left for the caller to report.
 				r.Findings = []explain.Finding{f}
 			}
 			return r, nil

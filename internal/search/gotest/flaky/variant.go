@@ -90,7 +90,7 @@ func (v *variant) mode(cores int) loop.Mode {
 	if b.oneRound || m.WholePackage {
 		m.Rounds = 1
 	}
-	m.Spins = b.oneProcess && v.company == underLoad
+	m.Spins = b.oneProcess && v.company == underLoad // The caller keeps all CPUs busy instead.
 	if b.first == nil || b.oneProcess || m.WholePackage {
 		return m
 	}

@@ -14,9 +14,9 @@ import (
 // A Sighting is a failure of the loop, with what is known about its conditions. The loop starts plain test processes,
 // each of which runs the test for several rounds.
 type Sighting struct {
-	Ended
-	Mode Mode          // the mode in which Rate was measured
-	Rate settings.Rate // counts processes, not rounds
+	Ended               // the process that has failed first
+	Mode  Mode          // the mode in which Rate was measured
+	Rate  settings.Rate // counts processes, not rounds
 	// Needs has a sentence for each condition that the failure needs: control runs without that condition have passed.
 	Needs    []string
 	Artifact Artifact
@@ -116,7 +116,7 @@ func Examine(first Ended, m Mode, passed int, repeat Repeater, isSame func(Ended
 }
 
 // compareRounds checks whether every process of a sample fails in the same later round. The earlier rounds, which pass,
-// then serve as the control runs.
+// then serve as the control runs. The result is Gone if the control runs lack the failure, and otherwise Stands.
 func (s *Sighting) compareRounds(again sample) account.Outcome {
 	if again.Runs < 2 || !again.isConstant() || again.rounds[0] != s.Mode.Rounds {
 		return account.Stands

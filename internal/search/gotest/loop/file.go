@@ -74,7 +74,7 @@ func (r Record) KeptBinary() (path string, ok bool) {
 		return "", false
 	}
 	path = filepath.Join(folder, r.Binary)
-	usercache.Hold(path)
+	usercache.Hold(path) // keeps the cache from removing it while this process lives
 	return path, true
 }
 

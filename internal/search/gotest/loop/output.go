@@ -47,6 +47,7 @@ func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
 	}
 	if m.WholePackage {
 		if t.runsLast(output) {
+			// Lost says why the last round has no result.
 			e.Lost = "the process has ended during the test: " + gotest.LastLines(output, 1)
 		}
 		output, succeeded = t.ownPart(output, name)

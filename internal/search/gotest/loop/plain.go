@@ -39,7 +39,8 @@ func (t Test) readPlain(output string, succeeded bool) (e Ended) {
 
 // HasPassed reports whether a top-level test has passed in a process of the plain run.
 func (e Ended) HasPassed(test string) bool {
-	if test == verdict.OutsideOfTests { // A check after the tests, such as goleak, may run only if they pass.
+	// A check after the tests, such as goleak, may run only if they pass. Lost says why a process has no result.
+	if test == verdict.OutsideOfTests {
 		return e.Failures == nil && e.Lost == ""
 	}
 	return strings.Contains(e.Output, "--- PASS: "+test+" (")

@@ -69,7 +69,9 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (e Ended, _ 
 	defer func() { e.View, e.Refused = last, refused }()
 	var abort *time.Timer // On SIGABRT, a Go program prints its goroutines and exits.
 	var began time.Time
+	// Outside lets the test reach real servers. refused gets the connections that the firewall has refused.
 	plain := sourcetree.Plain{Outside: t.Outside, Output: &tail{}, Refused: &refused, SharesNetwork: t.SharesNetwork}
+	// Overlaps lets this process run at the same time as other processes of the test.
 	plain.Request = sourcetree.Request{Package: t.Package, Test: t.Name, Overlaps: true}
 	if m.WholePackage {
 		plain.Test = ""

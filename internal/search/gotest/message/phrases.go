@@ -27,9 +27,10 @@ var (
 	diffContext = regexp.MustCompile(`^(\(|\.\.\. |@@)|[,{[(]$`)
 )
 
-// Phrases returns the words of a whole message, including those in lists, structs, JSON and diffs. A phrase is the set
-// of words in a line, or in a pair of brackets within that line. The result is the sorted set of phrases, so it does
-// not depend on the order of a list, or on how often the list repeats an element.
+// Phrases returns the words of a whole message, including the words in lists, structs, JSON and diffs. Only words that
+// occur in the program (v.has) count. A phrase is the set of words in a line, or in a pair of brackets within that
+// line. The result is the sorted set of phrases, so it does not depend on the order of a list, or on how often the list
+// repeats an element.
 func (v *Vocabulary) Phrases(text string) string {
 	text = ofRuntime.ReplaceAllString(text[:min(len(text), maxMessage)], "")
 	phrases, isWord, depth := map[string]bool{}, map[string]bool{}, 0

@@ -39,7 +39,7 @@ func TestMessagesMatchIfTheyDifferOnlyInValuesThatVariedBefore(t *testing.T) {
 		{"2000-01-01T00:00:01Z: 1", "2000-01-01T00:00:01Z: 1", "2031-05-06T10:11:12.5+02:00: 1", true},
 		{"2000/01/01 00:00:01 1", "2000/01/01 00:00:01 1", "2000/01/01 00:00:01 2", false},
 	} {
-		var v *Vocabulary
+		var v *Vocabulary // nil: no word counts as a value just because the program's binary lacks it
 		fixed := v.Values(c.first).Common(v.Values(c.second))
 		require.Equal(t, c.isSame, len(fixed.Common(v.Values(c.now))) == len(fixed), "%+v: %q", c, fixed)
 	}

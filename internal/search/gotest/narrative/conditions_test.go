@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// The conditions of a run are its time of day and its short TCP reads. Usual reports that a report need not mention
+// them, because they are the same as in the baseline, or the test has not noticed the difference.
 func TestConditionsNameWhatTheRunHasNoticed(t *testing.T) {
 	var story narrator
 	require.True(t, story.conditions(overlay.Result{ClockShift: time.Hour}, gotest.Source{}).Usual())

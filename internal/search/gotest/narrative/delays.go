@@ -131,6 +131,7 @@ func DelayedAfter(d overlay.Taken, operation string) bool {
 	calls := func(function string) bool {
 		return slices.ContainsFunc(d.Stack, func(f overlay.Frame) bool { return f.Function == function })
 	}
+	// Holds says that a TryLock has failed during the delay, as if the mutex were still held.
 	unlocks := calls("sync.(*Mutex).Unlock") && !d.Holds
 	return unlocks && strings.HasSuffix(operation, "Mutex).Unlock") || calls("net.memorySent") ||
 		EndsGoroutine(operation) ||

@@ -90,11 +90,11 @@ func isPoll(cases []selectCase) bool {
 // chosenBy reports whether an event is known to have chosen the case.
 func (c selectCase) chosenBy(e event) bool {
 	switch {
-	case e.selected:
+	case e.selected: // the event is a select statement that has ended
 		return c.number == e.chosen
 	case e.phase == delayed || e.blocks:
 		return false
-	case e.closed:
+	case e.closed: // the operation's channel is closed
 		return c.line == e.Line
 	}
 	// Otherwise the case was chosen if the goroutine's next operation is in its body.

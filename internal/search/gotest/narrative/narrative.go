@@ -93,11 +93,12 @@ func (t narrator) narrate(r overlay.Result, f *explore.Failure) Narrative {
 	a.Delays = story.delays(r)
 	failing := t.timeline(r)
 	goroutine, end := failing.failure(f)
-	if len(r.Delays) > 0 || goroutine != 0 && a.Usual() {
+	if len(r.Delays) > 0 || goroutine != 0 && a.Usual() { // Usual: the run has the conditions of the baseline.
 		a.Steps = story.failingSteps(failing, nil, racesOf(r.Delays, failing, nil), f)
 	}
 	if len(r.Delays) == 0 && goroutine != 0 {
 		s := newSelection(failing, end)
+		// Go backwards through the last operations of the failing goroutine.
 		for _, i := range s.around(goroutine, end-1, -1, maxNear) {
 			if other := s.influence(i); other >= 0 {
 				a.Suspects = append(a.Suspects, s.pointOf(other))
@@ -135,7 +136,7 @@ func (a *Narrative) Compare(r overlay.Result) {
 }
 
 // storyteller returns a storyteller, which turns events into the steps of a report. It gives a goroutine the same name
-// in all of the runs.
+// in all of the runs. Its thinLines are a cache of the source lines of thin wrapper functions.
 func (t narrator) storyteller(runs ...overlay.Result) storyteller {
 	var points []overlay.Taken
 	for _, r := range runs {

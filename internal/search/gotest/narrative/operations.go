@@ -8,7 +8,8 @@ import (
 )
 
 // Points returns the points of a run with overlay.Run.Describe set, in the order in which their operations took place.
-// They share their stacks, which must not be changed.
+// Each overlay.Taken describes one point that a goroutine has passed, whether or not it was delayed there. They share
+// their stacks, which must not be changed.
 func Points(r overlay.Result) []overlay.Taken {
 	operations, stacks := operationsOf(r)
 	var points []overlay.Taken
@@ -85,7 +86,7 @@ func (t narrator) passOf(r overlay.Result, point overlay.Taken) int {
 	return passesAt(r, point, at)
 }
 
-// passesAt is passOf for a given line of the point's stack.
+// passesAt is like passOf, but counts the operations at a given line of the point's stack.
 func passesAt(r overlay.Result, point overlay.Taken, at overlay.Frame) int {
 	operations, stacks := operationsOf(r)
 	depth, passes := len(upTo(point.Stack, at)), 0

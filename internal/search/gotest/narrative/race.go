@@ -29,8 +29,9 @@ type view struct {
 	at int
 }
 
-// racesOf returns the race of each delay of a run. It returns nil for more than MaxDelays delays, because such a run
-// has not been shrunk. with and without are the timelines of the runs with and without the delays; without may be nil.
+// racesOf returns the race of each delay that has taken place in a run. It returns nil for more than MaxDelays delays,
+// because such a run has not been shrunk. with and without are the timelines of the runs with and without the delays;
+// without may be nil.
 func racesOf(delays []overlay.Taken, with, without *timeline) (races []race) {
 	if len(delays) > MaxDelays {
 		return nil
@@ -91,6 +92,7 @@ func (e event) key() eventKey { return eventKey{e.goroutine, e.line()} }
 // closest.
 func (v view) conflicts(end int) map[eventKey]int {
 	own := v.events[v.at]
+	// around returns the indexes of the goroutine's events from an index on: forwards for 1, and backwards for -1.
 	after, before := v.around(own.goroutine, v.at, 1, maxNear), v.around(own.goroutine, v.at-1, -1, maxNear)
 	near := []event{own}
 	// Lines before the delay count less, because only the lines after it swap their order with a rival.
@@ -137,7 +139,7 @@ func (r race) overtaking() (points []overlay.Taken) {
 	s := newSelection(r.with.timeline, r.with.next(r.with.at))
 	s.add(maxRivals, r.rivals...)
 	if len(r.rivals) == 0 {
-		s.addUnseen(maxRivals, map[line]bool{}, r.with.at, 1)
+		s.addUnseen(maxRivals, map[line]bool{}, r.with.at, 1) // adds one event for each line, from the delay on
 	}
 	for _, i := range s.indexes() {
 		points = append(points, s.pointOf(i))

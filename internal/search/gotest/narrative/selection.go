@@ -63,8 +63,8 @@ func (s *selection) add(limit int, indexes ...int) {
 // indexes returns the chosen events in their order.
 func (s *selection) indexes() []int { return slices.Sorted(maps.Keys(s.chosen)) }
 
-// addRace chooses the operations whose order a delay changes. v is the selection's run, with the position of the delay
-// in it.
+// addRace chooses the operations whose order a delay changes. v is the selection's run, and v.at is the position of the
+// delay in it. r.with is the run that has the delay.
 func (s *selection) addRace(r race, v view) {
 	rivals := r.rivalsIn(v)
 	s.add(len(s.events), v.at)
@@ -75,6 +75,7 @@ func (s *selection) addRace(r race, v view) {
 	s.promote(adjacent, s.around(r.goroutine, v.at, 1, 1)...)
 	s.promote(supporting, s.around(r.goroutine, v.at, 1, 2)...)
 	for n, i := range rivals {
+		// These are the ranks of the first rival, of the second, and of all later rivals.
 		s.promote([]rank{closest, supporting, remote}[min(n, 2)], i)
 	}
 	if v == r.with {
@@ -115,6 +116,7 @@ func (s *selection) addCauses(r race) {
 			until[e.waker] = max(until[e.waker], e.cause)
 		}
 		for _, u := range e.uses {
+			// primitive is the library function that synchronizes. It is empty for operations on channels.
 			channels[u.object] = e.primitive == ""
 		}
 		if e.inTest.File != "" && !e.unlocks() && !shown[e.goroutine] && (e.callback || e.goroutine != rival) {

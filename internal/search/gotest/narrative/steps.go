@@ -69,6 +69,7 @@ type storyteller struct {
 func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore.Failure) []Step {
 	goroutine, end := l.failure(f)
 	s := newSelection(l, end)
+	// A view is one run of a race, with or without the delay, and the index of the event at the point of the delay.
 	viewOf := func(r race) view {
 		if r.with.timeline == l {
 			return r.with
@@ -173,7 +174,7 @@ func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 		return 0, end
 	}
 	switch verdict.SymptomOf(f) {
-	case "", verdict.LostSlot:
+	case "", verdict.LostSlot: // a failed check; LostSlot: with a leaked slot of a buffered channel
 		if l.failed != 0 {
 			return l.failed, l.failedAt
 		}
@@ -272,7 +273,7 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 		step.note(t.wokenBy(e), "")
 	case e.file != nil:
 		step.Notes, step.happens = append(step.Notes, step.FileOperation), append(step.happens, shortFileText(e.file))
-	case e.indirect:
+	case e.indirect: // the operation is inside a dependency
 		step.Notes = append(step.Notes, libraryOperation(e))
 	}
 	if operand {
@@ -290,7 +291,7 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 		step.note("DELAYED in it", Delayed)
 	case e.phase == delayed && t.delayedAfter(point):
 		step.note("DELAYED after it", Delayed)
-	case e.phase == delayed && wrapper != "" && point.Holds:
+	case e.phase == delayed && wrapper != "" && point.Holds: // the delay is in Unlock, with the mutex still held
 		step.note("DELAYED in it", Delayed)
 	case e.phase == delayed:
 		step.note("DELAYED before it", Delayed)

@@ -8,6 +8,9 @@ import (
 )
 
 // event is what a goroutine does at one line without an interruption. A library call may have many operations.
+//
+// The embedded site describes the line. Its field called is the function that the line calls, or empty for an operation
+// of the language. Its field fails says that the operation is part of a failed check.
 type event struct {
 	*site
 	goroutine    uint32
@@ -60,7 +63,7 @@ func (e event) conflicts(other event) bool {
 // addUses adds the objects of an operation. sent has the channels on which the run sends. A receive from any other
 // channel counts as a read, because it can only detect a close.
 func (e *event) addUses(o shm.Operation, sent map[uint64]bool) {
-	receives := o.Access == shm.Awaits || o.Objects[1] != 0
+	receives := o.Access == shm.Awaits || o.Objects[1] != 0 // Only a select statement has a second channel.
 	for i, object := range o.Objects {
 		u := use{object: object, reads: o.Access == shm.Reads || e.onlyReads() || receives && !sent[object]}
 		if shm.IsPath(object) {
@@ -159,6 +162,8 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 	if e != nil && e.following == nil {
 		e.following = l.stacks[o.Stack].Stack
 	}
+	// Leave out an operation that has neither a line outside the standard library (origin) nor a file, and an operation
+	// that only guards the test's log or a sync.Pool (incidental).
 	if o.Action != shm.IsDelayed && (s.origin == "" && s.file == nil || s.incidental) {
 		return
 	}
@@ -242,7 +247,7 @@ func (l *timeline) find(d overlay.Delay) int {
 	return slices.IndexFunc(l.events, func(e event) bool { return e.goroutine == d.Goroutine && e.point >= d.Point })
 }
 
-// pointOf returns the first point of an event.
+// pointOf returns the first point of an event. An overlay.Taken describes a point that a goroutine has passed.
 func (l *timeline) pointOf(at int) overlay.Taken {
 	point := l.stacks[l.events[at].stack]
 	point.Goroutine, point.Point = l.events[at].goroutine, l.events[at].first

@@ -44,6 +44,7 @@ var probe = regexp.MustCompile(
 // were muted, that is, marked to be left out of reports.
 func transactionsOf(g overlay.Guest, d deliveries) []*dbwire.Transaction {
 	log := dbwire.Log{Database: db.Of(g.Protocol), Server: g.Node, Isolation: g.Isolation}
+	// A moment identifies a request or a reply by its connection, and by when the server has received or written it.
 	arrivals, ends := map[moment]time.Duration{}, map[uint64]time.Duration{}
 	senders := map[moment]uint32{} // the goroutines of the requests that are not muted
 	requests := map[moment]int{}

@@ -55,11 +55,12 @@ func TestADelayInAThinWrapperOrALoggerIsShownAtItsCaller(t *testing.T) {
 		{[]overlay.Frame{at("(*Q).move", 4)}, "Q.move"},
 		{[]overlay.Frame{at("(*Log).Append", 7)}, "Log.Append"},
 	} {
+		// A script builds the result of a run. lock adds an operation: an action, a goroutine, a lock and a stack.
 		var s script
 		s.lock(shm.IsDelayed, 1, 1, append(c.stack, at("(*Q).Put", 8))...)
 		a := n.narrate(s.Result, nil)
 		require.Equal(t, c.shown, a.Steps[0].Function, c.stack)
-		require.Equal(t, c.stack[0].Line, a.Delays[0].Line, "the delay itself stays")
+		require.Equal(t, c.stack[0].Line, a.Delays[0].Line, "the delay keeps its own line")
 		require.Equal(t, c.shown == "Q.Put", a.Delays[0].Shown != nil, c.stack)
 	}
 }

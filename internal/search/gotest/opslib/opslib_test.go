@@ -22,10 +22,10 @@ func TestTheLibraryNeedsNoModule(t *testing.T) {
 		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
 		require.NoError(t, err)
 		for _, spec := range file.Imports {
-			require.NotContains(t, spec.Path.Value, ".", "add it to library")
+			require.NotContains(t, spec.Path.Value, ".", "add the imported package to the variable library")
 		}
 	}
-	require.Len(t, folders, len(library), "source.go in the root of the module must embed each one")
+	require.Len(t, folders, len(library), "source.go in the root of the module must embed each folder of the library")
 }
 
 // A draft is a test file with a build constraint that keeps plain go test from building it; see AsDraft.

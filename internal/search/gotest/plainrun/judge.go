@@ -19,6 +19,7 @@ func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reas
 	if verdict.SymptomOf(f.Failure) == verdict.DataRace {
 		return "", nil
 	}
+	// UnderLoad says that the run has shared the machine with other runs, which may have caused the failure.
 	facts := account.Facts{UnderLoad: !f.IsCrash()}
 	reason := account.Decide(facts, func(account.Control) account.Outcome { return run.repeat(ctx, f) })
 	if reason != "" {
@@ -33,10 +34,13 @@ func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reas
 	case alone.outcomeFor(f.TestFailure) != account.Gone:
 		return "", nil
 	}
+	// OwnNetwork says that the run had a network namespace. A test that may connect to other machines (Outside) has
+	// none.
 	reason = account.Decide(account.Facts{OwnNetwork: !run.Test.Outside}, func(account.Control) account.Outcome {
 		return run.compareNetworks(ctx, f)
 	})
-	// If the private copies of folders were the cause, the failure would occur in every run.
+	// The View has the folders that the process sees. If private copies of folders were the cause, the failure would
+	// occur in every run.
 	if reason == "" && f.process.View.IsPrivate() && run.repeat(ctx, f) == account.Stands {
 		return account.Unconfirmed, errPrivate
 	}
@@ -84,6 +88,7 @@ func (r *Run) repeat(ctx context.Context, f Failure) account.Outcome {
 		p.repeat = start(ctx, r.Test, p.mode)
 		p.repeat.earlier = p.earlier + 1
 		r.addFailures(p.repeat)
+		// EndedBy names a test that has kept the process from running the other tests.
 		if r.Reason == account.NotRun && p.repeat.err == nil && p.repeat.EndedBy == "" {
 			r.setAside("", nil)
 		}

@@ -50,7 +50,7 @@ type process struct {
 
 func start(ctx context.Context, test loop.Test, m loop.Mode) *process {
 	ended, err := test.Run(ctx, m, 0)
-	if err == nil && ended.Lost != "" {
+	if err == nil && ended.Lost != "" { // Lost says why the process has no result
 		err = errors.New(ended.Lost)
 	}
 	return &process{Ended: ended, mode: m, err: err}
@@ -68,7 +68,7 @@ func (r *Run) runAll(ctx context.Context, test loop.Test, m loop.Mode) (first *p
 		switch {
 		case p.err != nil:
 			r.setAside(reasonOf(ctx, p.err), p.err)
-		case p.EndedBy == "":
+		case p.EndedBy == "": // no test has terminated the process
 		case p.EndedBy == verdict.OutsideOfTests, p.hasTimedOut(), ends == maxEarlyEnds:
 			r.setAside(account.NotRun, fmt.Errorf("%s has ended the process before the other tests", p.EndedBy))
 		default:
@@ -96,7 +96,7 @@ func reasonOf(ctx context.Context, err error) account.Reason {
 	switch {
 	case sourcetree.Refused(err):
 		return account.RefusedWrite
-	case portable.Refused(err):
+	case portable.Refused(err): // the test needs a feature that only Linux has
 		return account.Refused
 	case ctx.Err() != nil:
 		return account.Interrupted

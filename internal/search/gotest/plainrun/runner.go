@@ -63,6 +63,7 @@ func Open(ctx context.Context, c Config) (_ *Runner, err error) {
 		return nil, err
 	}
 	r := &Runner{config: c}
+	// loop.Plain returns the overlay for builds of ordinary Go.
 	if r.overlay, err = loop.Plain(ctx); err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func (r *Runner) Build(ctx context.Context, packages []gotest.Package, each func
 	c := r.config
 	recipe := binaries.Recipe{Overlay: r.overlay, Flags: r.flags(c.Mode.Race), Tests: true, Vetted: !c.NoVet}
 	batch := binaries.Restore(ctx, c.Cache, recipe, gotest.Targets(packages, c.Folder)...)
-	defer batch.Keep(ctx)
+	defer batch.Keep(ctx) // stores the new binaries in the cache
 	runs := make([]*Run, len(packages))
 	each(len(packages), func(i int) { runs[i] = r.build(ctx, packages[i], batch) })
 	return runs
@@ -219,6 +220,7 @@ func (r *Runner) execute(ctx context.Context, run *Run) {
 	began := time.Now()
 	first := run.runAll(ctx, test, r.config.Mode)
 	if run.Failures == nil && run.Problem == nil {
+		// UserPaths replaces the paths of the run's private copies of files by the user's paths.
 		entry.store(test.Log, first.View.UserPaths, began)
 	}
 }

@@ -214,14 +214,14 @@ func (w *writer) round(compare bool) string {
 	}
 	if leaks {
 		fmt.Fprintf(&b, "for limit := time.Now().Add(%s); runtime.NumGoroutine() > before", duration(maxEnding))
-		if w.Left > 0 {
+		if w.Left > 0 { // Even a sequential run leaves this many goroutines behind.
 			fmt.Fprintf(&b, "+%d", w.Left)
 		}
 		b.WriteString("; time.Sleep(time.Millisecond) {\nif time.Now().After(limit) {\n" +
 			"t.Fatalf(\"%d " + failsLeak + "\", runtime.NumGoroutine()-before)\n}\n}\n")
 	}
 	if compare {
-		if w.program.Crowd() {
+		if w.program.Crowd() { // Many goroutines make the same call.
 			w.imports["sort"] = "sort"
 			first := recordedOf(w.before)
 			fmt.Fprintf(&b, "sort.Strings(results[%d:%d]) // any of the goroutines may be the first\n",
@@ -281,7 +281,7 @@ func (w *writer) callStatements(compare bool) string {
 		b.WriteString("t.Fatal(\"" + failsHang + "\")\n")
 	}
 	b.WriteString("}\n}\n")
-	if len(w.after) > 0 && w.Active {
+	if len(w.after) > 0 && w.Active { // Active: the type has goroutines of its own.
 		fmt.Fprintf(&b, "time.Sleep(%s) // what the calls have set in motion ends\n", duration(shortWait))
 	}
 	write(&b, w.after, "")

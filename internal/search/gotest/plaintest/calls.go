@@ -115,6 +115,8 @@ func (w *writer) resolve(calls []*call, owned []value) ([]value, error) {
 	for _, c := range calls {
 		o := c.operation
 		number := ""
+		// Each repetition n of the call shifts its numeric arguments by program.Choices, the number of values of a
+		// type.
 		if c.Repeat > 1 {
 			number = fmt.Sprintf("%d*n", program.Choices)
 		}

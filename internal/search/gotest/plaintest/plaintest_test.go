@@ -56,7 +56,7 @@ func TestPlainTestsFailForEachKindOfFinding(t *testing.T) {
 			Specification: specification(t, binary, f.test, f.program),
 		})
 		require.NoError(t, err, f.test)
-		require.Empty(t, source.Needs)
+		require.Empty(t, source.Needs) // it uses no declaration of a file that imports sim/ops
 		require.NotContains(t, string(source.Text), "github.com/windtunnel/windtunnel/sim")
 		text := source.WithComment("It failed.")
 		require.Contains(t, string(text), "//\n// It failed.\nfunc "+source.Name+"(t *testing.T) {\n")
@@ -101,7 +101,7 @@ func specification(t *testing.T, binary, test, text string) program.Specificatio
 	out, _ := command.CombinedOutput()
 	var s program.Specification
 	_, err := program.ReadReports(out, func(word string, value []byte) error {
-		if word != program.SpecifiedWord {
+		if word != program.SpecifiedWord { // the word that labels a report with a Specification
 			return nil
 		}
 		return json.Unmarshal(value, &s)

@@ -76,6 +76,8 @@ func (f textForm) expected(t types.Type, text string) string {
 }
 
 // possible returns the texts of the results that sequential orders lead to, or nil if the finding is not about results.
+// w.Possible has the results of each call in each order. w.Varies marks the calls whose results differ even between
+// equal sequential runs.
 func (w *writer) possible() ([]string, error) {
 	calls := w.calls()
 	for _, results := range w.Possible {
@@ -149,11 +151,11 @@ const (
 
 // Shows reports whether the output of a plain test that has failed shows a finding of this kind.
 func Shows(output string, kind program.Kind) bool {
-	words, own := map[program.Kind]string{
+	words, hasMessage := map[program.Kind]string{
 		program.Hang: failsHang, program.Leak: failsLeak, program.WrongResult: failsOrder,
 		program.WrongState: failsOrder, program.Race: "WARNING: DATA RACE",
 	}[kind]
-	if own {
+	if hasMessage {
 		return strings.Contains(output, words)
 	}
 	return strings.Contains(output, "panic: ") || strings.Contains(output, "fatal error: ")

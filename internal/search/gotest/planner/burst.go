@@ -63,6 +63,7 @@ func burstRaces(p Plan, r overlay.Result, found []mutation) []mutation {
 	if !r.Passed || p.generation == 0 && p.cost() > 0 {
 		return nil
 	}
+	// pairArm is the strategy that adds one delay for a pair of racing sites.
 	useless := func(m mutation) bool { return m.arm != pairArm || m.handoff }
 	races := slices.DeleteFunc(slices.Clone(found), useless)
 	switch {
@@ -71,7 +72,8 @@ func burstRaces(p Plan, r overlay.Result, found []mutation) []mutation {
 	case len(races) < minBigRaces:
 		return nil
 	}
-	// Find the races again as for a burst, which tracks many goroutines better.
+	// Find the races again as for a burst, which tracks many goroutines better. With moduleSite, sites are lines of the
+	// module, and a call of a dependency is one step.
 	return slices.DeleteFunc(findRaces(Plan{generation: 1}, r, moduleSite), useless)
 }
 

@@ -77,6 +77,8 @@ func TestSmallTestsHaveNoBursts(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
+// b.quiet is the latest run without random delays, from whose races bursts are planned. The argument of available is
+// the number of runs so far.
 func TestSingleDelaysGoFirstAmongFewRaces(t *testing.T) {
 	b := bursts{quiet: burstParent{races: make([]mutation, 72)}}
 	require.False(t, b.available(300))
@@ -91,7 +93,7 @@ func TestDelaysOfABurstDoNotAddUpToATimeout(t *testing.T) {
 	var longest time.Duration
 	for seed := range uint64(20) {
 		var sum time.Duration
-		if r := g.plan(openingRuns, seed); r.arm == burstArm {
+		if r := g.plan(openingRuns, seed); r.arm == burstArm { // An arm is a way to plan a run.
 			for _, d := range r.plan.Delays {
 				sum += d.Kind.Stall()
 			}
@@ -101,12 +103,13 @@ func TestDelaysOfABurstDoNotAddUpToATimeout(t *testing.T) {
 	require.Equal(t, maxBurstStall, longest)
 }
 
+// Race detection has only clockSlots entries for goroutines, so further goroutines share them.
 func TestBurstsSeeARaceAfterAnyNumberOfGoroutines(t *testing.T) {
 	var r overlay.Result
 	for ended := range uint32(3 * clockSlots) {
 		r.Visits = append(r.Visits[:2*ended], touch(1, 1+ended, shm.Reads, 0), touch(10+ended, 1, shm.Reads, 0),
 			touch(1, 1000, shm.Reads, 7), touch(2, 1, shm.Writes, 7))
-		p := Plan{Quiet: true, generation: 1}
+		p := Plan{Quiet: true, generation: 1} // A generation above 0 marks a burst.
 		r.Passed = true
 		require.Len(t, Observe(p, r, nil).races, 1, "after %d goroutines", ended)
 	}

@@ -168,6 +168,7 @@ func (c Corpus) WriteFolder(folder string) error {
 // has, out keeps its entries. A corpus that cannot be read is an error, but the other corpora are still merged.
 func MergeFolders(out string, folders []string) error {
 	var corpora []Corpus
+	// A separate file of the corpus counts the holds at each place in the source.
 	failed := mergePlaces(out, folders)
 	for _, folder := range folders {
 		corpus, err := ReadFolder(folder)

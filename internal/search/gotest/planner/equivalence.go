@@ -23,12 +23,15 @@ func OrderClass(r overlay.Result) (class uint64) {
 	}
 	goroutines, objects := map[uint32]uint64{}, map[uint64]object{}
 	for _, v := range r.Visits {
+		// Skip the starts and wake-ups of goroutines, the beginnings of long delays (Holds), and unlocks.
 		if v.Access == shm.Wakes || v.Access == shm.Holds || v.Access == shm.Releases {
 			continue
 		}
 		if v.InStandardLibrary() && v.Object != 0 && v.Access != shm.Signals { // Only some of these are recorded.
 			continue
 		}
+		// Site identifies the operation's lines in the module, and Dependency its lines in other modules. Inner is not
+		// 0 if code outside of the module synchronizes.
 		name := choice.Mix(goroutines[v.Goroutine]+uint64(v.Goroutine), uint64(v.Site)<<32|uint64(v.Dependency))
 		if v.Object != 0 || v.Inner != 0 { // Sockets, and the files of a node, count as one object.
 			o := objects[v.Object]

@@ -23,7 +23,8 @@ func TestOrdersAreEquivalentIfOperationsCommute(t *testing.T) {
 		"one lock":        {touch(1, 1, shm.Writes, 7), touch(2, 1, shm.Writes, 7), false},
 		"load and store":  {touch(1, 1, shm.Reads, 7), touch(2, 1, shm.Writes, 7), false},
 		"two receives":    {touch(1, 1, shm.Awaits, 7), touch(2, 1, shm.Awaits, 7), false},
-		"files":           {shm.Visit{Goroutine: 1, Inner: 1}, shm.Visit{Goroutine: 2, Inner: 1}, false},
+		// Visits without an object, but with an Inner line (a line outside the module), count as visits of one object.
+		"files": {shm.Visit{Goroutine: 1, Inner: 1}, shm.Visit{Goroutine: 2, Inner: 1}, false},
 	} {
 		require.Equal(t, c.commute, class(c.a, c.b) == class(c.b, c.a), name)
 	}

@@ -3,10 +3,12 @@ package planner
 import "github.com/windtunnel/windtunnel/sim/choice"
 
 // learn records the features and the mutations of r, which is the run with the index g.learned. A feature is something
-// that the run has seen, such as a race, and a mutation is a delay or a fault that a later run can add to its plan.
+// that the run has seen, such as a race, and a mutation is a delay or a fault that a later run can add to its plan. An
+// arm is a way to plan a run, as in a multi-armed bandit. A plan is quiet if its seed draws no random delays or faults;
+// otherwise the run is blind.
 func (g *Planner) learn(r *run) {
 	o, cost := r.observed, r.plan.cost()
-	if g.options.Bursts {
+	if g.options.Bursts { // a burst is a run with many aimed delays
 		g.bursts.locate(o.stacks, g.options)
 		g.bursts.learn(r.plan, o.races)
 	}
@@ -17,8 +19,8 @@ func (g *Planner) learn(r *run) {
 	if r.arm.isContinued() {
 		g.addCandidates(r)
 	}
-	var fresh []Feature // features that are new, or were reached by a simpler plan than before
-	novel := g.places.learn(o.places)
+	var fresh []Feature               // features that are new, or were reached by a simpler plan than before
+	novel := g.places.learn(o.places) // places in the source at which a goroutine can be held
 	for _, f := range o.features {
 		before, known := g.costs[f]
 		if !known {
@@ -43,7 +45,7 @@ func (g *Planner) learn(r *run) {
 	}
 }
 
-// addCandidates offers the mutations of a run to the arms (the ways to plan a run) that add one change at a time.
+// addCandidates offers the mutations of a run to the arms that add one change at a time.
 func (g *Planner) addCandidates(r *run) {
 	o, cost := r.observed, r.plan.cost()
 	context, repeated := g.contextOf(r.plan, o.mutations), g.orders[o.order]

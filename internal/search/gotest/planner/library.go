@@ -12,7 +12,8 @@ import (
 // module's goroutines use its object, such as the lock of a shared http.Transport.
 
 // libraryRaces returns a mutation (a delay for a later run to try) for each line at which a goroutine of the standard
-// library can be overtaken by another goroutine.
+// library can be overtaken by another goroutine. In a visit, Site is a hash of the module's lines on the stack, and
+// Inner a hash of the library's line that synchronises; 0 means that there is no such line.
 func libraryRaces(p Plan, r overlay.Result) []mutation {
 	shared, weights := sharedObjects(r.Visits), map[Feature]float64{} // by site
 	for _, v := range r.Visits {
@@ -37,7 +38,7 @@ func libraryRaces(p Plan, r overlay.Result) []mutation {
 	slices.SortStableFunc(found, func(a, b mutation) int { return int(a.places[0].least) - int(b.places[0].least) })
 	var races []mutation
 	for _, m := range found {
-		if m.arm == pairArm && weights[m.code[0]] > 0 {
+		if m.arm == pairArm && weights[m.code[0]] > 0 { // pairArm: the mutation adds a delay at a call site.
 			m.inDependency, m.inLibrary, m.weight = true, true, weights[m.code[0]]
 			races, weights[m.code[0]] = append(races, m), 0
 		}

@@ -37,6 +37,7 @@ func TestTheStandardLibraryIsDelayedOnlyAtSharedObjects(t *testing.T) {
 
 func TestFileAccessesAreDelayedOnlyIfTheyRace(t *testing.T) {
 	folder, a, b := shm.PathObject("/d"), shm.PathObject("/d/a"), shm.PathObject("/d/b")
+	// Creating a file writes the file, and accesses its folder with Signals, which races only with reading the folder.
 	creates := []shm.Visit{
 		touch(1, 1, shm.Writes, a), touch(1, 1, shm.Signals, folder),
 		touch(2, 1, shm.Writes, b), touch(2, 1, shm.Signals, folder),

@@ -75,9 +75,15 @@ func (p place) sameDelay(other place) bool {
 
 // Observe finds the features of a run, and its mutations. A run that has failed has no mutations, because most mutated
 // runs would only fail again.
+//
+// Two special triggers are no mutations: one has the Places at which goroutines can be held, and one, for the first
+// start of a node, has the number of its disk Operations. For the others, Times counts their events, and Before the
+// events that preceded the latest of the plan's Aims, its faults at chosen triggers.
 func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	var o Observation
-	if p.Final() || r.TimedOut { // How far a run gets before its time limit depends on the machine.
+	// A Final plan is a plan from whose run the planner learns nothing. How far a run gets before its time limit
+	// depends on the machine.
+	if p.Final() || r.TimedOut {
 		return o
 	}
 	o.held = slices.ContainsFunc(r.Delays, func(d overlay.Taken) bool { return d.Kind == overlay.Deadline })
@@ -89,7 +95,9 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	if p.described {
 		o.stacks = stacksOf(r)
 	}
-	if p.InDependency || p.cost() == 0 { // Other runs skip this second analysis, which is costly.
+	// The cost of a plan rates how hard its failure would be to shrink. Other runs skip this second analysis, which is
+	// costly.
+	if p.InDependency || p.cost() == 0 {
 		for _, m := range findRaces(p, r, dependencySite) {
 			m.inDependency = true
 			o.mutations = append(o.mutations, m)

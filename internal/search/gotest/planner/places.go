@@ -74,6 +74,7 @@ func (ps *places) learn(t nodes.Trigger) (novel int) {
 	if t.Places == nil {
 		return 0
 	}
+	// t.Left is the time for which the run has injected faults.
 	ps.runs, ps.kinds, ps.length = ps.runs+1, t.Kinds, max(ps.length, t.Left)
 	known := len(ps.all)
 	for name, use := range t.Places {
@@ -125,7 +126,8 @@ func (ps *places) held() Held {
 	return all
 }
 
-// plan returns the holds of a run. The fewer runs reach a place, the more runs plan a hold there.
+// plan returns the holds of a run. The fewer runs reach a place, the more runs plan a hold there. The mean time between
+// the holds is drawn from holdGaps.
 func (ps *places) plan(random *rand.Rand) (holds []nodes.Hold) {
 	wanted := max(minHoldsOfRun, float64(ps.length/holdGaps[random.IntN(len(holdGaps))]))
 	ps.limitHolds()

@@ -22,6 +22,7 @@ func searchPlaces(g *Planner, runs int) (plans []Plan) {
 	for seed := range uint64(runs) {
 		g.Ready()
 		index, plan := g.Next(seed)
+		// This special trigger reports how often the run has passed each place, and where it has had holds.
 		t := nodes.Trigger{
 			Kinds: []string{"restart"}, Left: 20 * time.Second, OfWorkload: true,
 			Places: map[nodes.Place]nodes.PlaceUse{},

@@ -144,6 +144,7 @@ func (g *Planner) Next(seed uint64) (index int, p Plan) {
 	r := g.plan(index, seed)
 	g.planned++
 	g.open[index] = r
+	// A Blind plan has only a seed. The planner learns nothing from the run of a Final plan.
 	if !r.plan.Blind() && !r.plan.Final() && r.arm.isContinued() {
 		remember(g.made, r.plan.runID())
 	}

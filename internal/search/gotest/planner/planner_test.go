@@ -24,6 +24,8 @@ func staircase(p Plan) (o Observation, fails bool) {
 	for point := range uint32(200) {
 		r.Visits = append(r.Visits, shm.Visit{Goroutine: 8 + point%2, Point: 1 + point, Site: 1 + point%10, Object: 1})
 	}
+	// race records that two goroutines write the same object (touch returns such a record), and reports whether the
+	// plan delays the first goroutine.
 	race := func(goroutine uint32) bool {
 		object := uint64(goroutine)
 		r.Visits = append(r.Visits, touch(goroutine, 1, shm.Writes, object), touch(goroutine+1, 1, shm.Writes, object))
@@ -31,7 +33,7 @@ func staircase(p Plan) (o Observation, fails bool) {
 	}
 	if race(20) {
 		triggers = []nodes.Trigger{{Name: "a after sending COMMIT to b", Times: 1, Kinds: []string{"crash"}}}
-		fails = len(p.Aims) > 0 && race(30)
+		fails = len(p.Aims) > 0 && race(30) // Aims are faults at chosen messages.
 	}
 	r.Passed = !fails
 	return Observe(p, r, triggers), fails
@@ -65,7 +67,7 @@ func TestSearchFindsABugThatNeedsThreeChanges(t *testing.T) {
 	// A blind run draws all its delays from its seed, without guidance from earlier runs.
 	require.True(t, slices.ContainsFunc(plans[openingRuns:], Plan.Blind), "some runs stay blind")
 	require.False(t, slices.ContainsFunc(plans, Plan.hasLongDelay))
-	require.Equal(t, 60-g.Novelty().Last, g.Quiet())
+	require.Equal(t, 60-g.Novelty().Last, g.Quiet()) // Quiet counts the runs since the last new feature.
 
 	_, again := search(New(Options{Corpus: g.Corpus()}), 60, 1)
 	require.Less(t, again, failed, "a corpus saves the first steps")
@@ -85,6 +87,7 @@ func TestPlansDoNotDependOnTheOrderInWhichRunsEnd(t *testing.T) {
 }
 
 func TestLongDelaysOfACorpusNeedTheOption(t *testing.T) {
+	// The seed of a Quiet plan draws no random delays.
 	long := Entry{Plan{Quiet: true, Delays: []Delay{{1, 1, overlay.MaxLongStall}}}, []Feature{1}}
 	for _, allowed := range []bool{false, true} {
 		plans, _ := search(New(Options{Corpus: []Entry{long}, LongDelays: allowed}), 2, 1)
@@ -171,7 +174,7 @@ func TestSecondFaultIsAimedAtWhatTheFirstHasRepeated(t *testing.T) {
 		for i := range 20 {
 			trigger := nodes.Trigger{Name: fmt.Sprint(i), Times: 1, Kinds: []string{"crash"}}
 			if i == 7 && len(plan.Aims) > 0 && plan.Aims[0].Trigger == "7" {
-				trigger.Times, trigger.Before = 2, 1
+				trigger.Times, trigger.Before = 2, 1 // It has happened twice, once before the aimed fault.
 			}
 			triggers = append(triggers, trigger)
 		}
@@ -223,6 +226,6 @@ func TestDependencyAndDeadlineDelaysReplaceOnlyRandomRuns(t *testing.T) {
 	require.LessOrEqual(t, dependency+deadline, 200/5)
 
 	_, wasted := countPlans(t, false)
-	require.Less(t, wasted, deadline, "a test that fails at each timeout gets fewer")
+	require.Less(t, wasted, deadline, "a test that fails at each timeout gets fewer delays until a timer")
 	require.NotZero(t, wasted)
 }

@@ -32,7 +32,8 @@ func newCandidate(m mutation, parent Plan, context uint64) *candidate {
 	return c
 }
 
-// A pool has the candidates of one arm, which is one way to plan a run.
+// A pool has the candidates of one arm, which is one way to plan a run. pairArm adds a delay for a pair of racing call
+// sites, siteArm for a single site, and aimArm adds a fault at a message or a write.
 type pool struct {
 	candidates []*candidate
 	tries      map[uint64]int    // by candidate.action, and by candidate.inContext
@@ -149,7 +150,7 @@ func (p *pool) forgetDropped() {
 // aim returns the next fault of a candidate. It prefers the form of the fault that has been tried least often on the
 // node, relative to the form's weight.
 func (p *pool) aim(c *candidate, random *rand.Rand) nodes.Aim {
-	t := c.trigger
+	t := c.trigger // the event at which the fault happens
 	var best nodes.WeightedForm
 	highest := 0.0
 	for _, f := range t.Forms(c.kind) {
@@ -165,7 +166,7 @@ func (p *pool) aim(c *candidate, random *rand.Rand) nodes.Aim {
 	c.form = best.Form
 	from := 0
 	if c.follows {
-		from = t.Before
+		from = t.Before // skip the occurrences before the latest fault of the plan
 	}
 	among := t.Times - from
 	if best.Long { // A long fault needs time to act, so aim it at the first half of the occurrences.

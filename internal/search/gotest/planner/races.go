@@ -89,6 +89,7 @@ func dependencySite(v shm.Visit) (shm.Visit, bool) {
 // findRaces returns the mutations, or delays, that can be added to the plan p of the run r: one for each pair of sites
 // that race, one for each site, and one for each site at which a deadline can pass.
 func findRaces(p Plan, r overlay.Result, see view) []mutation {
+	// A plan is Quiet if its seed draws no random delays. Its generation is above 0 only in a burst; see assignSlot.
 	s := races{
 		goroutines: map[uint32]*goroutine{}, signals: map[uint64]*clock{}, recent: map[uint64][]access{},
 		visits: map[uint32]int{}, byFeature: map[Feature]int{}, mayHold: p.Quiet && !p.hasDeadline(),
@@ -170,6 +171,7 @@ func (s *races) visit(v shm.Visit, position int32) {
 // noteWaking prefers a site for long delays if its call has just woken a goroutine, which may have waited with a
 // timeout.
 func (s *races) noteWaking(call access, position int32) {
+	// Inner is 0 if the operation is in the module's own code, and not inside a library.
 	if call.Site != 0 && call.Inner == 0 && call.position == position-1 {
 		s.found[s.byFeature[featureOf(siteFeature, uint64(call.Site))]].longWeight = 1
 	}

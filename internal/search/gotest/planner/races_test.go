@@ -25,6 +25,7 @@ func TestConflictingAccessesRaceUnlessOneHappensBeforeTheOther(t *testing.T) {
 	write := func(goroutine uint32) shm.Visit { return touch(goroutine, 1, shm.Writes, 7) }
 	late := func(v shm.Visit, by time.Duration) shm.Visit { v.At = uint64(by); return v }
 	inLibrary := func(point uint32, object uint64) shm.Visit {
+		// Inner identifies the line within the library, and Site the line of the module that has called it.
 		return shm.Visit{Goroutine: 1, Point: point, Site: 5, Inner: uint16(point), Object: object}
 	}
 	for name, c := range map[string]struct {
@@ -52,6 +53,8 @@ func TestConflictingAccessesRaceUnlessOneHappensBeforeTheOther(t *testing.T) {
 		},
 	} {
 		var got []Delay
+		// moduleSite is the view of a run in which sites are lines of the module, and a call of a dependency is one
+		// step.
 		for _, m := range findRaces(Plan{}, overlay.Result{Visits: c.visits}, moduleSite) {
 			// An arm is a way of planning a run. The mutations of siteArm are aimed at single sites, not at races.
 			if m.arm != siteArm {
@@ -75,6 +78,7 @@ func TestDependencyRacesAtItsOwnLines(t *testing.T) {
 	r := overlay.Result{Visits: []shm.Visit{
 		inDependency(1, 3, 5, 6), inDependency(1, 4, 5, 7), inDependency(2, 1, 0, 7),
 	}}
+	// With the view dependencySite, sites are lines of dependencies. pairArm adds a delay for a pair of racing sites.
 	pairs := func(see view) (places []Delay) {
 		for _, m := range findRaces(Plan{}, r, see) {
 			if m.arm == pairArm {
@@ -92,6 +96,7 @@ func TestDeadlineIsAimedWhereATimerIsPending(t *testing.T) {
 		touch(1, 1, shm.Writes, 7), touch(1, 2, shm.Writes, 7), touch(1, 3, shm.Writes, 7), touch(1, 4, shm.Writes, 7),
 	}}
 	r.Visits[1].Timer, r.Visits[2].Timer = 9, 9
+	// deadlineArm delays a goroutine until a timer fires. In a Quiet plan, the seed draws no further delays.
 	weights := func(p Plan) map[Delay]float64 {
 		weights := map[Delay]float64{}
 		for _, m := range findRaces(p, r, moduleSite) {
@@ -103,7 +108,7 @@ func TestDeadlineIsAimedWhereATimerIsPending(t *testing.T) {
 	}
 	require.Equal(t, map[Delay]float64{{1, 2, overlay.Deadline}: firstStepWeight, {1, 3, overlay.Deadline}: 1},
 		weights(Plan{Quiet: true}))
-	require.Empty(t, weights(Plan{Quiet: true, Delays: []Delay{{1, 1, overlay.Deadline}}}), "a run has only one")
+	require.Empty(t, weights(Plan{Quiet: true, Delays: []Delay{{1, 1, overlay.Deadline}}}), "one deadline per run")
 }
 
 // delaysOf returns the shortest delay for each place of a mutation.

@@ -20,6 +20,7 @@ func startPlans(seed uint64, triggers []nodes.Trigger) (plans []Plan) {
 	for round := range faults {
 		for _, operation := range random.Perm(operations) {
 			if aims := faults[(round+operation)%len(faults)]; operation < len(aims) {
+				// A Quiet plan has no random delays or faults, only the aimed fault.
 				plans = append(plans, Plan{Seed: seed, Quiet: true}.withAim(aims[operation]))
 			}
 		}

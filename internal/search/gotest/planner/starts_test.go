@@ -18,7 +18,7 @@ func TestEachStartupOperationGetsAFaultBeforeAnyGetsTwo(t *testing.T) {
 	for i, p := range plans {
 		distinct[p.runID()] = true
 		if i < 5 {
-			first[p.Aims[0].Form.Operation] = true
+			first[p.Aims[0].Form.Operation] = true // the disk operation at which the power fails
 		}
 	}
 	require.Len(t, plans, 20)

@@ -131,7 +131,7 @@ func accessWeight(first access, least overlay.Kind, a arm) float64 {
 	if first.Access == shm.Releases {
 		weight *= releaseWeight
 	}
-	if first.Inner != 0 {
+	if first.Inner != 0 { // the access is inside a library
 		weight = float64(weight * libraryCallWeight)
 	}
 	if least > nearStall && a != longArm && a != deadlineArm {

@@ -41,6 +41,7 @@ func check(ctx context.Context, o overlay.Overlay) error {
 	if err := build(ctx, o, r.Binary); err != nil {
 		return err
 	}
+	// portable.On is true only in a build for macOS or Windows.
 	if err := checkSchedules(ctx, r); err != nil || !portable.On {
 		return err
 	}
@@ -63,7 +64,7 @@ func build(ctx context.Context, o overlay.Overlay, binary string) error {
 }
 
 func checkSchedules(ctx context.Context, r overlay.Run) error {
-	r.Test, r.Strategy = "TestRace", overlay.Strategy{Every: 3}
+	r.Test, r.Strategy = "TestRace", overlay.Strategy{Every: 3} // delays one point in three, on average
 	for seed, known := range knownRuns {
 		r.Seed, r.DelaySeed = uint64(seed), uint64(seed)
 		result, err := r.Start(ctx)

@@ -50,7 +50,8 @@ func movedHolds(a settings.Aim, spans []span, choices explore.Choices) (moved []
 
 // planHolds returns an aimed run of a cluster. It repeats the holds of the failure, with their faults, at other times.
 // An edit may have added points before the point that matters, so the run also varies which pass through the line is
-// held. If the failure has needed faults at random moments, no run is Quiet, so each has such faults, too.
+// held. In a Quiet run, the seed draws no delays and no faults at random moments. If the failure has needed such
+// faults, no run is Quiet.
 func (p Planner) planHolds(seed uint64, random *rand.Rand) planner.Plan {
 	plan := planner.Plan{Seed: seed, Quiet: random.IntN(3) > 0, Conditions: p.choices}
 	for key := range p.choices {

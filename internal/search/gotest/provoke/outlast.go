@@ -135,6 +135,7 @@ func (a Challenge) delayBeforeLocks(o *Outlasted, lines []line) {
 			distance := int(span.First) - l.Line
 			return l.locks && shm.HashFile(l.File) == span.File && distance > 0 && distance <= maxDistance
 		})
+		// A target with Ranks sets the priority of goroutines, instead of delaying them at a line.
 		for n := 0; at >= 0 && t.Ranks == 0 && n < lockAttempts && !o.Broken && !o.Incomplete; n++ {
 			plan := a.Planner.Plan(explore.SeedAt(a.Seed, attempts+n+1))
 			moved := &plan.Targets[i]
@@ -165,6 +166,8 @@ type attempt struct {
 // needs a delay there, but a single random delay usually hits an earlier execution.
 func (a Challenge) lateAttempts(t target) (late []attempt) {
 	const early, last = 4, 32
+	// A target delays one in Every executions of its lines, and injects at Most so many delays. A Quiet plan has no
+	// random delays, and Conditions repeats the time of day and the short reads of the recorded failure.
 	t.Every = 1
 	for skip := t.points; t.Ranks == 0 && skip >= max(early, t.points-last); skip-- {
 		plan := planner.Plan{Seed: a.Seed, Quiet: true, Conditions: a.Planner.choices, Targets: []shm.Target{t.Target}}
@@ -223,7 +226,6 @@ func (a Challenge) descend(o *Outlasted, tried attempt, kinds []overlay.Kind) (n
 // isLikeRecorded reports whether an attempt has a single delay, short enough to occur on a busy machine, at a line of
 // the recorded failure. If the failure has no known line, any line qualifies.
 func (a Challenge) isLikeRecorded(tried attempt, length time.Duration) bool {
-	// A target with Ranks sets the priority of goroutines, instead of delaying them at a line.
 	isAimed := func(t target) bool { return t.Ranks == 0 }
 	isTried := func(t target) bool { return t.place == tried.place }
 	return tried.long == 1 && length <= planner.MaxBusyStall.Stall() &&

@@ -11,8 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// A Challenge tries to break a fix with ever longer delays. Here each fixed test is a function from the length of the
-// delay to the result of the run.
+// A Challenge tries to break a fix with ever longer delays, and Outlasted is its result. Here each fixed test is a
+// function from the length of the delay to the result of the run, a Trial. Recurs says that the run has the original
+// failure.
 func TestChallengeRejectsASleepButNotAGenerousTimeout(t *testing.T) {
 	const ms = time.Millisecond
 	type test func(delay time.Duration) Trial
@@ -64,7 +65,7 @@ func TestChallengeRejectsASleepButNotAGenerousTimeout(t *testing.T) {
 		}.Run()
 		require.Equal(t, c.needed, o.Needed, name)
 		require.Equal(t, c.broken, o.Broken, name)
-		require.False(t, name == "old wait" && o.Other != nil)
+		require.False(t, name == "old wait" && o.Other != nil) // Other is a run with a different failure
 		require.Equal(t, c.needed > 0, o.Place == "a.go:7", name)
 	}
 }
@@ -74,6 +75,7 @@ func TestTheLastOfManyExecutionsOfALineIsDelayed(t *testing.T) {
 		Planner: Planner{targets: []target{{Target: shm.Target{Kind: shm.Yield}, points: 500, place: "a.go:7"}}},
 		Try: func(p planner.Plan) (Trial, bool) {
 			skipped, delay := p.Targets[0], p.Targets[len(p.Targets)-1]
+			// The first target injects no delay (kind 0), and uses up the first 499 executions of the line.
 			fails := skipped.Kind == 0 && skipped.Most == 499 &&
 				lengthOf(overlay.Kind(delay.Kind)) > 15*time.Millisecond
 			return Trial{Fails: fails, Recurs: fails}, true

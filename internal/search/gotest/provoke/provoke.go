@@ -40,6 +40,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 		}); at >= 0 {
 			d.Stack = points[at].Stack // The delay's own stack may be truncated.
 		}
+		// Rank says that Kind is no kind of delay, but the scheduling rank of a goroutine that starts at this stack.
 		a := settings.Aim{Kind: uint8(d.Kind), Rank: d.Point == 0, Stack: anchorsOf(p, d.Stack)}
 		for scope := range settings.Scopes {
 			spans, ok := spansOf(p, a, scope)
@@ -147,6 +148,7 @@ func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, cho
 	aimed := Planner{choices: choices}
 	for _, a := range aims {
 		spans, ok := spansOf(p, a, scope)
+		// shm.Deadline is the last valid kind of delay.
 		if !ok || a.Kind == 0 || !a.Rank && a.Kind > shm.Deadline && a.Kind != holdKind {
 			return Planner{}, false
 		}
@@ -182,6 +184,7 @@ func (p Planner) Plan(seed uint64) planner.Plan {
 	if len(p.holds) > 0 {
 		return p.planHolds(seed, random)
 	}
+	// A Quiet plan has no random delays. Conditions repeats the time of day and the short reads of the failing run.
 	plan := planner.Plan{Seed: seed, Quiet: (random.IntN(3) == 0) == (len(p.targets) == 0), Conditions: p.choices}
 	for _, t := range p.targets {
 		plan.Targets = append(plan.Targets, t.draw(random))
@@ -195,6 +198,7 @@ const maxYields = 128
 // draw decides how often and how long a target delays in one run. An edit may change which pass through its lines
 // matters, so the frequencies go from every pass to about one pass per run.
 func (t target) draw(random *rand.Rand) shm.Target {
+	// The target delays at one in Every points, and at most Most times.
 	t.Seed, t.Most = random.Uint64(), maxYields
 	t.Every = 1 << random.IntN(max(2, bits.Len32(uint32(t.points))))
 	if random.IntN(3) == 0 { // A second delay may undo the first.

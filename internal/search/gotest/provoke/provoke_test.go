@@ -44,6 +44,7 @@ func TestAimedDelaysDoNotAddUpToATimeout(t *testing.T) {
 		for seed := range uint64(200) {
 			drawn := p.Plan(seed).Targets[0]
 			require.GreaterOrEqual(t, overlay.Kind(drawn.Kind), needed)
+			// Most is the maximum number of delays, and Stall the length of each.
 			longest = max(longest, time.Duration(drawn.Most)*overlay.Kind(drawn.Kind).Stall())
 		}
 		require.Equal(t, bound.Stall(), longest)

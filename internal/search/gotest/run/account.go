@@ -43,7 +43,8 @@ type baselineRuns struct {
 	key                    string          // the key of the first failure among the runs that have ended
 }
 
-// runsOf returns the counts for a single run.
+// runsOf returns the counts for a single run. r.Replaced counts the other executions of the run, which have failed and
+// were set aside.
 func runsOf(r Result) baselineRuns {
 	runs := baselineRuns{aside: r.Replaced}
 	switch {
@@ -66,7 +67,8 @@ func runsOf(r Result) baselineRuns {
 const GoTestTimeout = 10 * time.Minute
 
 // mayHang reports whether a stopped run has lasted so long that go test would have ended it, or has done little else
-// than wait in a system call, with no child process or real socket to wait for.
+// than wait in a system call, with no child process or real socket to wait for. r.Sharing has the real times for which
+// the run has slept and computed.
 func (r Result) mayHang() bool {
 	const idleShare = 10
 	waitsForOthers := r.Records.Uses.Has(shm.UsesProcess | shm.UsesSocket)
@@ -156,7 +158,8 @@ func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explo
 		}
 		isRecorded = false
 	}
-	// After an edit, the recorded delays may hit a timeout.
+	// After an edit, the recorded delays may hit a timeout. With MarksTimeouts, a control run detects that and sets
+	// Result.Aside.
 	t.MarksTimeouts = gotest.NeedsLongDelay(recorded) || gotest.NeedsDeadline(recorded)
 	return t.Scenario(ctx).Body, aside
 }

@@ -24,6 +24,7 @@ type drawnHarness struct {
 }
 
 func (h *drawnHarness) Start(_ context.Context, _ Test, p overlay.Run, _ Options) (r Result, _ error) {
+	// Served says that a run server has made the run.
 	r.Sharing.Served = !p.Sharing.NewProcess && rapid.Bool().Draw(h.t, "served")
 	if rapid.Bool().Draw(h.t, "delayed until a timer") {
 		r.Delays = []overlay.Taken{{Delay: overlay.Delay{Point: 1, Kind: overlay.Deadline}}}
@@ -51,11 +52,13 @@ func TestNoRetryDropsAFailingProcess(t *testing.T) {
 			test := Test{Name: "TestX", Harness: h, RunServers: &runserver.Pool{}}
 			test.Inexact = rapid.Bool().Draw(t, "inexact")
 			r, _ := test.Run(t.Context(), Options{})
+			// Replaced is the account of the failed processes that were retried. Missing counts the runs of an account
+			// that have started, but whose end was not counted.
 			require.Zero(t, r.Replaced.Missing())
 			require.Equal(t, h.failed > 0, r.Failure != nil || r.Replaced.Started > 0)
 
 			h.failed = 0
-			b := test.Examine(t.Context(), time.Hour)
+			b := test.Examine(t.Context(), time.Hour) // runs the baseline
 			require.Zero(t, b.Aside().Missing())
 			require.True(t, h.failed == 0 || b.Found != nil || b.Aside().Started > 0)
 		}

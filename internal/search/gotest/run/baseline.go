@@ -58,14 +58,14 @@ type Baseline struct {
 	Points   uint64        `json:"points"`             // how often the test's goroutines synchronise
 	Steps    uint64        `json:"steps"`              // Steps is 0 if no run has passed.
 	Hash     uint64        `json:"hash,omitempty"`     // a hash of the order of goroutines; 0 if Inexact
-	Alone    bool          `json:"alone,omitempty"`    // see Result.Alone
+	Alone    bool          `json:"alone,omitempty"`    // the test has only one possible schedule
 	EndsAll  bool          `json:"ends_all,omitempty"` // no goroutine was left when the test had ended
 	Programs bool          `json:"programs,omitempty"` // the test generates programs by package sim/ops
 	Cluster  bool          `json:"cluster,omitempty"`  // the test has nodes that may be disturbed
 	// Servers reports that some of the test's nodes run installed servers.
 	Servers  bool     `json:"servers,omitempty"`
 	Warnings []string `json:"warnings,omitempty"` // about the test's servers
-	Start    Start    `json:"start,omitzero"`
+	Start    Start    `json:"start,omitzero"`     // what the baseline shows about the start of the test's process
 	// OwnCluster reports that the test uses package sim/cluster, so that plain go test skips it.
 	OwnCluster   bool `json:"-"`
 	UsesEthernet bool `json:"-"` // see overlay.Result
@@ -127,6 +127,7 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 // Reexamine examines a test again, to see whether the problem of its earlier baseline has disappeared. If the test has
 // already failed under all otherSchedules, they are not tried again.
 func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Duration) Baseline {
+	// MayBeTimeout and Postpones are optional filters for failures that need a control run or a later report.
 	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && t.MayBeTimeout == nil && t.Postpones == nil
 	return t.Examine(ctx, limit)
 }
@@ -142,7 +143,7 @@ func (t Test) examineCounting(ctx context.Context) Baseline {
 
 // examine returns the baseline for the date and the kind of sockets that t has.
 func (t Test) examine(ctx context.Context) Baseline {
-	// The recorded operations show whether a deadline can pass.
+	// The recorded operations (visits) show whether a deadline can pass. t.With has the test's simulated servers.
 	first, err := t.Run(ctx, Options{visits: t.With == nil})
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
@@ -156,12 +157,13 @@ func (t Test) examine(ctx context.Context) Baseline {
 	if b.Obstacle != NoObstacle || b.Found != nil {
 		return b
 	}
+	// OneBaseline says that the test is too costly for a second run.
 	if first.Failure == nil && t.Traits.OneBaseline != nil && t.Traits.OneBaseline(t) {
 		return b.measured(first)
 	}
 	t.Cluster, t.Inexact = first.OwnCluster, false // A second run that is too slow is not retried.
-	second, err := t.Run(ctx, Options{twin: true})
-	b.Took = min(first.Took, second.Took) // The slower run may have built programs, or started a run server.
+	second, err := t.Run(ctx, Options{twin: true}) // twin uses a separate run server, to check the start, too
+	b.Took = min(first.Took, second.Took)          // The slower run may have built programs, or started a run server.
 	b.Diverges = second.Hash != first.Hash
 	b.Inexact = b.Inexact || b.Diverges && t.mayBeInexact(first)
 	t.Inexact = b.Inexact
@@ -314,7 +316,7 @@ func (t Test) Confirm(ctx context.Context, choices explore.Choices) (_ *explore.
 	case r.Failure != nil:
 		return t.found(r, choices), false
 	default:
-		return nil, r.Aside == ""
+		return nil, r.Aside == "" // Aside is the reason for which the run is set aside
 	}
 }
 

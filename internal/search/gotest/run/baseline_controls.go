@@ -59,7 +59,9 @@ func (t Test) replace(
 	if !isBetter {
 		return own.And(control)
 	}
-	if !stands { // The control run also explains the runs that were stopped at their time limit.
+	// The control run also explains the runs that were stopped at their time limit, so the longest time that such a run
+	// has used (stoppedUse) counts as the time of a run that has ended (endedUse).
+	if !stands {
 		own.runs.endedUse, control.ruling = own.runs.stoppedUse, own.ruling
 	}
 	return control.And(own)

@@ -87,7 +87,7 @@ func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, spl
 	}
 	if !t.begins.IsZero() {
 		shift = t.begins.Sub(time.Unix(0, shm.Epoch))
-	} else if t.With == nil && !t.servers {
+	} else if t.With == nil && !t.servers { // neither servers on localhost nor installed servers on nodes
 		shift = chooseClockShift(chooser)
 	}
 	return shift, chooseSplits(chooser)

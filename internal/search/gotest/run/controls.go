@@ -108,7 +108,7 @@ func (t trial) judgeForSearch() trial {
 	switch {
 	case slices.Contains(t.Notes, shm.RealWait) && verdict.SymptomOf(t.Failure) != verdict.DataRace:
 		facts.Doubt = account.Unconfirmed // No control run can give virtual time to a wait in real time.
-	case t.test.Postpones != nil && t.test.Postpones(t.Failure):
+	case t.test.Postpones != nil && t.test.Postpones(t.Failure): // The caller reports a postponed failure itself.
 		facts.Postponed = true
 	default:
 		facts.LongDelay = t.test.MarksTimeouts && t.hasLongDelay()
@@ -150,7 +150,7 @@ func (t trial) awaitTimers() (trial, account.Outcome) {
 	switch {
 	case c.err != nil:
 		return c, t.outcomeOf(c)
-	case c.Passed && c.Left < t.Left:
+	case c.Passed && c.Left < t.Left: // Left counts the leftover goroutines.
 		return c, account.GoneIf(c.Failure == nil)
 	}
 	return t, account.Stands
@@ -198,7 +198,8 @@ func (t trial) withMoreSequentialRuns() (trial, account.Outcome) {
 	return t, account.Stands
 }
 
-// timeout returns how the failure is related to a delay that lasted until a timer fired.
+// timeout returns how the failure is related to a delay that lasted until a timer fired. deadline.Taken reports whether
+// a run had such a delay.
 func (t trial) timeout() account.Timeout {
 	if !deadline.Taken(t.Result.Result) || t.options.prepare != nil { // A debugger starts only once.
 		return account.NoTimeout

@@ -41,6 +41,8 @@ func TestAShortWorkloadExplainsOnlyFailuresOfTheTestItself(t *testing.T) {
 	require.False(t, after(true, explore.Failure{Who: "test", Kind: string(verdict.DataRace)}))
 }
 
+// Result.Replaced counts the executions of a run that have failed but were set aside. Its method Doubts describes the
+// executions that may still be real failures.
 func TestFailureStaysInDoubtIfALongerWorkloadPasses(t *testing.T) {
 	h := funcHarness{start: func(_ overlay.Run, o Options) (r Result, _ error) {
 		r.Passed, r.short = o.fullLength, !o.fullLength
@@ -111,6 +113,8 @@ func TestFailureInAStoppedRunServerStaysInDoubt(t *testing.T) {
 	}
 }
 
+// Examine makes the baseline runs of a test. account.OfAside returns the account of runs that were set aside for a
+// reason.
 func TestFailureWithOnlyOneKindOfSocketsIsSetAsideWithItsReason(t *testing.T) {
 	for failsWithReal, want := range map[bool]account.Reason{
 		false: account.Reason(account.Environment), true: account.WithSockets,
@@ -139,6 +143,7 @@ func TestFailureAfterALongDelayIsSetAsideOnlyIfItNeedsThatDelay(t *testing.T) {
 			r.Passed = needsIt && len(p.Delays) == 0
 			return r, nil
 		}}}
+		// NearReplay is the reason for a failure of a schedule that is only similar to the replayed schedule.
 		want := account.OfAside(account.NearReplay, 1)
 		if needsIt {
 			want = account.OfAside(account.Reason(account.LongDelay), 1)

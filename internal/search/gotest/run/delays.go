@@ -17,7 +17,8 @@ const deadlineEvery = 8
 
 // deadlineFrequency returns overlay.Strategy.Deadline for the unguided run of a seed: one in that many points with a
 // pending timer is delayed until the timer fires, or none if it is 0. A run has at most one such delay. A longer test
-// draws it less often, or else the delay would always be near the test's beginning.
+// draws it less often, or else the delay would always be near the test's beginning. A test that generates programs with
+// package ops, or that starts a cluster, gets no such delay.
 func (t Test) deadlineFrequency(seed uint64) uint64 {
 	if seed == 0 || seed>>10%deadlineEvery != 0 || t.Programs || t.Cluster {
 		return 0
@@ -28,7 +29,8 @@ func (t Test) deadlineFrequency(seed uint64) uint64 {
 // isDeadline reports whether a delay lasts until a timer fires. At point 0, Kind is a scheduling priority instead.
 func isDeadline(d overlay.Delay) bool { return d.Point != 0 && d.Kind == overlay.Deadline }
 
-// drawsDeadline is like isDeadline, for a target: source lines at which a run draws delays.
+// drawsDeadline is like isDeadline, for a target: source lines at which a run draws delays. If Ranks is set, Kind is a
+// scheduling priority instead.
 func drawsDeadline(t shm.Target) bool { return t.Ranks == 0 && t.Kind == shm.Deadline }
 
 // withoutDelays returns the settings of a run without the delays of the kind from, and without all longer delays. It

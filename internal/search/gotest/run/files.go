@@ -21,15 +21,16 @@ func (t Test) Tree() *sourcetree.Tree {
 // startInView runs a test's process in a sourcetree.View, which gives it private copies of the user's folders if its
 // writes need them. If a write is still refused, the result ends at that write, and refusal is set.
 func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Result, refusal, err error) {
+	// Once allows only one process, so the run is not repeated with other folders.
 	request := sourcetree.Request{Package: t.Package, Test: t.Name, Once: o.prepare != nil || o.debugger != nil}
-	unjudged := t.Tree().Run(ctx, request, func(ctx context.Context, view sourcetree.View) sourcetree.Ending {
-		own, test := p, t
-		own.View, own.Writes, own.Timeout = view.View, view.Writes, view.Limit(p.Timeout)
-		own.Env = slices.Concat(p.Env, view.Env)
+	treeErr := t.Tree().Run(ctx, request, func(ctx context.Context, view sourcetree.View) sourcetree.Ending {
+		inView, test := p, t
+		inView.View, inView.Writes, inView.Timeout = view.View, view.Writes, view.Limit(p.Timeout)
+		inView.Env = slices.Concat(p.Env, view.Env)
 		if view.IsInPlace() {
-			test.Horizon = 0
+			test.Horizon = 0 // no limit of virtual time: the test must reach its cleanup
 		}
-		r, err = t.harness().Start(ctx, test, own, o)
+		r, err = t.harness().Start(ctx, test, inView, o)
 		if view.IsPrivate() {
 			r.useUserPaths(view)
 		}
@@ -44,14 +45,14 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 		}
 	})
 	switch {
-	case sourcetree.Refused(unjudged):
+	case sourcetree.Refused(treeErr):
 		// A failure before the write would have ended the run, so these records came after it.
 		if r.Nodes > 0 && !p.OutlastsRefusal {
 			r.Records.Node, r.Assertions = nil, nil
 		}
-		return r, unjudged, err
-	case unjudged != nil:
-		return Result{}, nil, unjudged
+		return r, treeErr, err
+	case treeErr != nil:
+		return Result{}, nil, treeErr
 	}
 	return r, nil, err
 }

@@ -12,7 +12,8 @@ import (
 const inexactTries = 5
 
 // mayBeInexact reports whether a run is of a kind that can be searched even if it does not repeat exactly. Runs with
-// simulated servers or nodes, which may get faults, and runs of ops.Check must repeat exactly.
+// simulated servers (Test.With) or nodes, which may get faults, and runs of ops.Check (PlaysPrograms) must repeat
+// exactly.
 func (t Test) mayBeInexact(r Result) bool {
 	return t.With == nil && r.Nodes == 0 && !r.OwnCluster && !r.PlaysPrograms
 }
@@ -28,7 +29,7 @@ func (t Test) isInexact(r Result) bool {
 // report, so it is repeated once now, to see whether it hangs again.
 func (t Test) triesAgain(r Result, o Options, tries int) bool {
 	switch {
-	case !t.Inexact || o.prepare != nil:
+	case !t.Inexact || o.prepare != nil: // prepare changes the test's command, for example to run it in a debugger.
 		return false
 	case r.Failure == nil:
 		return o.Describe && tries < inexactTries

@@ -71,12 +71,13 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 	}
 	examples := exampleLine.FindAllString(string(r.Output), -1)
 	switch {
-	case portable.Refused(err):
+	case portable.Refused(err): // the code needs Linux
 		return nil, fmt.Errorf("its TestMain or an init function %w", err)
 	case r.Refused != nil:
 		return nil, fmt.Errorf("in its TestMain or an init function, %w", r.Refused)
 	case err != nil:
 		return nil, err
+	// RunUnchanged repeats the run as a control.
 	case len(listed) > 0 && r.Failure != nil && t.RunUnchanged(ctx) != account.Stands:
 		return nil, fmt.Errorf("its TestMain has failed once, but not again:\n%s", gotest.Clip(output, 20))
 	case len(listed) > 0: // If TestMain fails after every listing, the runs of the tests will report that.

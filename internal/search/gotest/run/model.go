@@ -45,7 +45,7 @@ const guestModel = 2
 // settings returns the settings that a failure file needs to repeat a run of the test with the given guests.
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
 	c := settings.Config{With: t.With.document(t.Package)}
-	if t.Traits.Recorded != nil {
+	if t.Traits.Recorded != nil { // returns what a file of windtunnel races needs to run its test again
 		c.Races = t.Traits.Recorded(t)
 	}
 	c.Features = settings.UsualFeatures&^t.model.lacks | t.Features

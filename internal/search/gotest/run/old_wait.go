@@ -12,12 +12,14 @@ import (
 // already had before a fix. It sets the run aside if Test.OutlastsOldWait selects it, and if a control run passes in
 // which the delays let no timer fire. ok is false if the failure still counts.
 func (t trial) withOldWait() (_ trial, ok bool) {
+	// A delay at point 0 is at the start of a goroutine. A Yield lasts only until no other goroutine can run.
 	letsTimersFire := func(d overlay.Taken) bool { return d.Point != 0 && d.Kind > overlay.Yield }
 	if t.test.OutlastsOldWait == nil || t.Nodes > 0 || t.PlaysPrograms || t.Failure.Blocked ||
 		!slices.ContainsFunc(t.Delays, letsTimersFire) {
 		return t, false
 	}
 	logged := t
+	// Repeat the run with a log of its operations, which needs an empty Module.
 	logged.process.Describe, logged.process.Operations, logged.process.Module = true, true, ""
 	logged, outcome := logged.rerun()
 	mayLackWaits := len(logged.Operations) >= shm.MaxOperations
@@ -34,6 +36,7 @@ func (t trial) withOldWait() (_ trial, ok bool) {
 		control.process.Delays = append(control.process.Delays, d.Delay)
 	}
 	control = control.runChecked()
+	// The failure is set aside only if it is gone in the control run.
 	reason := account.Decide(account.Facts{LongDelay: true}, func(account.Control) account.Outcome {
 		return account.GoneIf(control.err == nil && control.Failure == nil && !control.TimedOut)
 	})

@@ -22,6 +22,9 @@ type Planned struct {
 const twinEvery = 64
 
 // Make executes the run and sets its Outcome. diverged is set if the run was executed twice, with different traces.
+//
+// The result comes from the first execution. Its field Replaced counts the other executions that were set aside: those
+// that have failed although the first has not, or that may have failed (Doubts).
 func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Divergence) {
 	body := p.Test.body(ctx, p, func(made Result) {
 		if r.Took == 0 {
@@ -78,17 +81,16 @@ func (p *Planned) explore(body explore.Body, twinEvery int) explore.Report {
 	return reports[0]
 }
 
-// applyTo returns the options with which a run follows the plan. answered is called with each choice that the plan does
+// applyTo returns the options with which a run follows the plan. onChoice is called with each choice that the plan does
 // not leave at its default.
-func (p *Planned) applyTo(o Options, answered func(choice.Choice, int)) Options {
-	// The nodes of a cluster have many points, and recording them is costly. So a run of a cluster records them only if
-	// the planner may add delays to it: if it has no random delays (Quiet) and no aimed faults.
+func (p *Planned) applyTo(o Options, onChoice func(choice.Choice, int)) Options {
 	plan := p.Plan
-	// The nodes of a cluster have many points, and recording them is costly. So only the runs to which the planner adds
-	// delays record them.
+	// The nodes of a cluster have many points, and recording them is costly. So a run of a cluster records them only if
+	// the planner may add delays to it: if it has no random delays (Quiet) and no aimed faults. A Final plan never
+	// needs them, because the planner learns nothing from its run.
 	o.visits = !o.Describe && !plan.Final() && (!p.Test.Cluster || plan.Quiet && len(plan.Aims) == 0)
 	if !plan.Blind() || plan.Seed != p.Seed {
-		o.Chooser, o.schedule, o.mutated = plannedChooser{plan, answered}, scheduleOf(plan), !plan.Blind()
+		o.Chooser, o.schedule, o.mutated = plannedChooser{plan, onChoice}, scheduleOf(plan), !plan.Blind()
 		o.Describe, o.targets = o.Describe || plan.NeedsEvents(), plan.Targets
 	}
 	return o
@@ -98,13 +100,13 @@ func (p *Planned) applyTo(o Options, answered func(choice.Choice, int)) Options 
 // then be replayed without the plan.
 type plannedChooser struct {
 	plan     planner.Plan
-	answered func(choice.Choice, int)
+	onChoice func(choice.Choice, int)
 }
 
 func (p plannedChooser) Choose(c choice.Choice) int {
 	answer := p.plan.Choose(c)
 	if answer != 0 {
-		p.answered(c, answer)
+		p.onChoice(c, answer)
 	}
 	return answer
 }

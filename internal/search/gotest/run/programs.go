@@ -30,11 +30,11 @@ func (t Test) work(seed uint64, play Play) program.Work {
 	switch {
 	case play.Test != "":
 		w.Test, w.Programs, w.Runs, w.Specify = play.Test, play.Programs, runsOfTry, play.Specify
-	case t.Programs:
+	case t.Programs: // the test generates programs
 		w.Count, w.Runs = programsOfRun, runsOfProgram
 	}
 	if play.rareControl {
-		w.Only = program.WrongResult
+		w.Only = program.WrongResult // ignore findings of other kinds
 	}
 	return w
 }

@@ -30,6 +30,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 		// Keep the recorded date for the simulated clock, unless that date makes the test fail in another way, as it
 		// may after a certificate was renewed.
 		if !t.begins.IsZero() && probe.Failure != nil && !StoredIn(t.Package, file).Is(probe.Failure) {
+			// Decide makes control runs, and returns why the failure is set aside, or "" if it counts.
 			probe.Aside = account.Decide(account.Facts{SimulatedDate: true}, func(account.Control) (o account.Outcome) {
 				t, o = t.withPresentDate(ctx, probe.Failure)
 				return o
@@ -55,7 +56,10 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 func (t Test) asRecorded(file explore.File) Test {
 	symptom := verdict.SymptomOf(verdict.CauseOf(file))
 	config := settings.Read(file.Config)
+	// BusyFeatures are the features that only the search for a flaky test turns on.
 	t.Features = config.Features & settings.BusyFeatures
+	// With EndsAll, a goroutine that the test leaves behind is a failure. A model is a version of the simulated
+	// machine.
 	t.Profile = Profile{
 		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
 		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets, begins: config.Begins,

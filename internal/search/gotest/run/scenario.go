@@ -86,13 +86,14 @@ func (t Test) ShrinkBody(ctx context.Context, cause *explore.Failure) explore.Bo
 func (t Test) body(ctx context.Context, planned *Planned, saw func(Result)) explore.Body {
 	var hasNodes atomic.Bool // Only a run with nodes can change its schedule while it runs.
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
-		schedule, answered, ok := choice.ScheduleOf(chooser)
-		if _, changes := chooser.(choice.Follower); !ok || changes && !hasNodes.Load() {
+		schedule, reportAnswer, ok := choice.ScheduleOf(chooser)
+		if _, adaptsToRun := chooser.(choice.Follower); !ok || adaptsToRun && !hasNodes.Load() {
 			return explore.Outcome{Unknown: []string{"this schedule cannot be passed to another process"}}
 		}
+		// With keep, the run records the events for its trace.
 		o := Options{Chooser: chooser, Describe: keep, schedule: &schedule, isSearched: true}
 		if planned != nil {
-			o = planned.applyTo(o, answered)
+			o = planned.applyTo(o, reportAnswer)
 		}
 		r, err := t.Run(ctx, o)
 		saw(r)
@@ -102,14 +103,15 @@ func (t Test) body(ctx context.Context, planned *Planned, saw func(Result)) expl
 		if err != nil {
 			return explore.Outcome{Unknown: []string{err.Error()}}
 		}
-		if r.Aside == account.TimedOut && planned == nil { // A search accounts for its timeouts itself.
+		// Aside is the reason why a run is set aside. A search accounts for its timeouts itself.
+		if r.Aside == account.TimedOut && planned == nil {
 			return explore.Outcome{Unknown: []string{fmt.Sprintf("a run takes longer than %v", t.Timeout)}}
 		}
 		if r.Nodes > 0 {
 			hasNodes.Store(true)
 		}
 		for _, taken := range r.Delays {
-			answered(gotest.ChoiceOf(taken.Delay), int(taken.Kind))
+			reportAnswer(gotest.ChoiceOf(taken.Delay), int(taken.Kind))
 		}
 		return t.outcome(r, keep)
 	}
@@ -138,6 +140,7 @@ func (t Test) Describe(ctx context.Context, choices explore.Choices) (narrative.
 	}
 	a := t.narrate(ctx, r, choices)
 	if r.Nodes > 0 {
+		// Cluster is the result of the replay, with the trace of the nodes.
 		a.Cluster = &explore.Answer{
 			Outcome: t.outcome(r, true), Verdict: explore.Identical, Choices: choices,
 			Asked: chooser.Asked() + uint64(len(r.Delays)),

@@ -78,7 +78,8 @@ func chooseSeed(chooser choice.Chooser) uint64 {
 	return uint64(choice.NewStream(choice.Seed, programStream).Ask(chooser, seeds, nil))
 }
 
-// chooseCommonStart reports whether a run has the common start.
+// chooseCommonStart reports whether a run has the common start. It never has on an earlier version of the simulated
+// machine (t.model), in a cluster, or with servers on localhost (t.With).
 func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	if t.model.version != currentModel.version || t.Cluster || t.With != nil {
 		return false
@@ -133,6 +134,7 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	if t.Inexact {
 		p.Sharing.Obstacle = "a test does not repeat exactly"
 	}
+	// LateSelection lets a run server learn only after its start which test to run.
 	if t.model.lacks&settings.LateSelection == 0 {
 		p.Sharing.Test, _, _ = strings.Cut(t.Name, "/")
 	}
@@ -141,8 +143,9 @@ func (t Test) withStart(p overlay.Run, o Options) overlay.Run {
 	return p
 }
 
-// workVariables returns the environment variable that tells ops.Check what to run. atStart is its value when the
-// process starts, and later replaces that value after a common start.
+// workVariables returns the environment variable that tells ops.Check what to run. play selects the programs, if they
+// are not generated. atStart is the variable's value when the process starts, and later replaces that value after a
+// common start.
 func (t Test) workVariables(p overlay.Run, play Play) (atStart, later string) {
 	work := t.work(p.Seed, play).Variable()
 	if !p.Sharing.CommonStart || play.Test != "" {

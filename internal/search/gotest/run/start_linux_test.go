@@ -68,7 +68,8 @@ func startProcess(t *testing.T, p overlay.Run) overlay.Result {
 }
 
 // repeatable removes from a result what differs even between two new processes: addresses from before the start
-// (package initialization and TestMain), and CPU time.
+// (package initialization and TestMain), and CPU time. r.Sharing reports how the run has shared its start with other
+// runs.
 func repeatable(r overlay.Result) overlay.Result {
 	r.Output, _, _ = bytes.Cut(r.Output, []byte("stacks:"))
 	r.Sharing.StartCPU, r.Sharing.CPU, r.Sharing.Slept = 0, 0, 0
@@ -163,7 +164,7 @@ func TestRunServerWithTheRaceDetector(t *testing.T) {
 			served[got.Passed]++
 		}
 	}
-	require.Greater(t, min(served[true], served[false]), 1, "a process reports a race once, but each run must")
+	require.Greater(t, min(served[true], served[false]), 1, "each served run must report its own race")
 }
 
 // checkObstacles checks that no run is served after a start or a test does something that a run server cannot repeat,
@@ -200,7 +201,7 @@ func checkOtherTestsStayServed(t *testing.T, p gotest.Package) {
 	}
 	after := startProcess(t, other)
 	require.True(t, after.Sharing.Served)
-	require.Equal(t, string(before.Output), string(after.Output), "it has the ID of the server")
+	require.Equal(t, string(before.Output), string(after.Output), "both runs print the same process ID")
 }
 
 // checkRepeats checks that a failure of a served run is repeated in a new process, and counts only if it fails there
@@ -219,7 +220,8 @@ func checkRepeats(t *testing.T, p gotest.Package) {
 	require.Contains(t, onlyServed.RunServers.Cost(p.Binary).Obstacle, "different in a new process")
 }
 
-// checkFailedStart checks that a crash or a hang in the start of a server is reported as a doubt.
+// checkFailedStart checks that a crash or a hang in the start of a server is reported as a doubt: a run that may be a
+// failure. Result.Replaced counts the executions of a run that were set aside.
 func checkFailedStart(t *testing.T, p gotest.Package) {
 	for start, want := range map[string]string{"crash": "failed but did not fail again", "block": "timed out"} {
 		test, doubts := searched(t, p, "TestStart", "-start="+start), ""
@@ -242,7 +244,7 @@ func checkStartsVary(t *testing.T, p gotest.Package) {
 			shifted++
 		}
 	}
-	require.InDelta(t, 160/ownStartEveryRandom, len(starts), 20, "its start also draws a random number")
+	require.InDelta(t, 160/ownStartEveryRandom, len(starts), 20, "a random start is shared less often")
 	require.Positive(t, shifted)
 }
 
@@ -262,7 +264,7 @@ func unusualRun(t *testing.T, p gotest.Package, name string, args ...string) ove
 // equals the value of the kind overlay.Deadline.
 func checkGivenRank(t *testing.T, p gotest.Package) {
 	process := unusualRun(t, p, "TestStart")
-	process.DelaySeed, process.Strategy = 1, overlay.Strategy{Ranked: 1}
+	process.DelaySeed, process.Strategy = 1, overlay.Strategy{Ranked: 1} // Ranked: every goroutine has a rank
 	rank := overlay.Delay{Goroutine: startProcess(t, process).Delays[0].Goroutine, Kind: overlay.Deadline}
 	process.DelaySeed, process.Delays = 0, []overlay.Delay{rank}
 	require.Len(t, startProcess(t, process).Delays, 1)

@@ -22,11 +22,14 @@ func TestLaterSeedsMostlyShareOnePackageInitialization(t *testing.T) {
 			own++
 			continue
 		}
+		// Runs that share a start have one environment. Sharing.Variable later replaces its first variable with the
+		// run's own work for package sim/ops.
 		require.Len(t, p.Sharing.Variable, len(p.Env[0]))
 		require.Equal(t, test.work(p.Seed, Play{}).Variable(), strings.TrimSpace(p.Sharing.Variable))
 		environments[p.Env[0]] = true
 
 		old, cluster, verified := test, test, test
+		// Earlier versions of the simulation, clusters, and tests without CommonStarts never share a start.
 		old.model, cluster.Cluster, verified.CommonStarts = thirdModel, true, false
 		for _, other := range []Test{old, cluster, verified} {
 			require.False(t, other.process(o).Sharing.CommonStart)

@@ -5,7 +5,7 @@ import "github.com/windtunnel/windtunnel/internal/search/overlay"
 // strategy returns how often goroutines are delayed in a run whose delays are all drawn from its seed.
 func (t Test) strategy(seed uint64) overlay.Strategy {
 	switch {
-	case t.Programs:
+	case t.Programs: // the test calls ops.Check
 		return programStrategy(seed)
 	case t.Cluster:
 		return clusterStrategy(seed)
@@ -17,6 +17,8 @@ func (t Test) strategy(seed uint64) overlay.Strategy {
 // nodes during each delay, and a program may pass thousands of points before it responds, so it could seem to hang.
 func clusterStrategy(seed uint64) overlay.Strategy {
 	frequencies := [...]uint64{100, 300, 1000, 3000}
+	// Every delays one in so many points. Early prefers the first points of each goroutine. Ranked gives one in so many
+	// goroutines a scheduling priority.
 	switch pick := seed >> 16; seed >> 8 % 4 {
 	case 0:
 		return overlay.Strategy{Early: 2}

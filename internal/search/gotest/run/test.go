@@ -49,7 +49,7 @@ type Test struct {
 	AcceptedBy func(scenario string, f *explore.Failure) string
 	// OutlastsOldWait, if it is set, gets each failing run of a search or a replay in which timers may fire during a
 	// delay, with its log of operations. It reports whether the delay has outlasted a timeout that the test already had
-	// before a fix. Such a run gets the control run of withOldWait.
+	// before a fix. Such a run is set aside if it passes when its delays let no timer fire.
 	OutlastsOldWait func(Result) bool
 	// Horizon, unless it is 0, is the virtual time after which a run of Scenario with nodes ends without a failure.
 	Horizon time.Duration

@@ -97,8 +97,10 @@ func checkVerdicts(t *testing.T, p gotest.Package) {
 		{"TestMockFails", "", ""},
 		{"TestLeaks", "leak at {send}", "^the test passes, but a goroutine is still there"},
 	} {
+		// With EndsAll, a goroutine that outlives the test is a failure.
 		r, err := Test{Package: p, Name: c.test, Profile: Profile{EndsAll: true}}.Run(t.Context(), Options{})
 		require.NoError(t, err)
+		// None of these tests starts a cluster, calls ops.Check (PlaysPrograms), or skips itself.
 		require.False(t, r.OwnCluster || r.PlaysPrograms || r.Skipped != nil, c.test)
 		if c.key == "" {
 			require.Nil(t, r.Failure, c.test)
@@ -110,6 +112,8 @@ func checkVerdicts(t *testing.T, p gotest.Package) {
 	}
 }
 
+// checkBaselines checks what the first runs of a test, without delays, show. An Obstacle is a reason why the test
+// cannot be searched.
 func checkBaselines(t *testing.T, p gotest.Package) {
 	examine := func(test string) Baseline { return Test{Package: p, Name: test}.Examine(t.Context(), time.Minute) }
 	for test, want := range map[string]Obstacle{

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// A With holds the flags that give tests database servers: --with, --env, --setup and --disturb.
+// A value of type With holds the flags that give tests database servers: --with, --env, --setup and --disturb.
 func TestWithHasAServerForEachPort(t *testing.T) {
 	servers, err := With{Servers: []string{
 		"postgres://ann:pw@localhost/shop?sslmode=disable", "postgresql://bob@127.0.0.1:5432", "postgres://[::1]:5433",

@@ -18,12 +18,12 @@ import (
 // countEnd counts a run in an account as passed or set aside. countFailures counts the failing runs later, when it is
 // known which failures count.
 func countEnd(a *account.Account, o explore.Outcome, r run.Result, interrupted bool) {
-	*a = a.Plus(r.Replaced)
+	*a = a.Plus(r.Replaced) // the other executions of this run, which have failed but were set aside
 	switch {
 	case o.Failure != nil:
 	case len(o.Unknown) > 0 && interrupted:
 		a.SetAside(account.Interrupted, 1)
-	case sourcetree.Refused(r.Refused):
+	case sourcetree.Refused(r.Refused): // windtunnel has refused a write to a protected file
 		a.SetAside(account.MayFail, 1)
 	case r.Refused != nil: // The test is listed as not searched.
 		a.SetAside(account.Refused, 1)
@@ -82,8 +82,8 @@ func (r *roster) accountOf(report *Report, unseeded []explore.Found) account.Acc
 		countFailed(&a, test, found.Outcome.Failure, 1)
 	}
 	injected := slices.ContainsFunc(report.Faults, func(f explore.Fault) bool { return !nodes.IsTiming(f.Kind) })
-	isSaid := slices.ContainsFunc(a.NotReached, func(g account.Gap) bool { return g.Remedy == records.SetFaults })
-	if test.Cluster && r.env.traits.AreGoTests && !injected && !isSaid {
+	isListed := slices.ContainsFunc(a.NotReached, func(g account.Gap) bool { return g.Remedy == records.SetFaults })
+	if test.Cluster && r.env.traits.AreGoTests && !injected && !isListed {
 		a.AddGap(test.Name+" under injected faults", "disturb its nodes, or allow more runs")
 	}
 	return a
@@ -97,6 +97,7 @@ func (e *Engine) countFailures(report *Report) {
 		case found.Diverged != nil:
 			report.account.SetAside(account.NotRepeated, found.Times)
 			report.account = report.account.WithKey(found.Outcome.Failure.Key)
+		// A part is a subtest that the splitter has added to the search as a separate test.
 		case e.splitter.judge(test, found) == onlyAlone:
 			part := e.splitter.parts[report.Scenario]
 			report.account.SetAside(part.whyUnconfirmed(found), found.Times)
@@ -152,6 +153,7 @@ func describeKey(a account.Account) string {
 // conclusion returns the last line of a search without findings.
 func (r Result) conclusion(noun string) string {
 	a := r.Account()
+	// Objection says why the search must not claim a success. false means that no failure is accepted.
 	if a.Objection(false) != "" {
 		return a.Conclusion(false)
 	}
@@ -226,6 +228,7 @@ func (e *Engine) printVerdict() error {
 
 // shardGaps returns the gaps in the coverage of a shard, which the merge of all shards must report.
 func (e *Engine) shardGaps() (a account.Account) {
+	// Hardly counts the under-explored tests, and Not the tests that were not searched.
 	if c := e.result.Coverage(); c.Hardly > 0 {
 		a.AddGap(fmt.Sprintf("%d of %d %ss of shard %v are under-explored", c.Hardly, c.All(), e.env.traits.Noun,
 			e.env.Shard), "see the output of that shard")

@@ -47,6 +47,8 @@ func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 	for _, c := range only(tests, func(c *candidate) bool { return !s.watch.isSettled(c.test) }) {
 		groups = append(groups, s.groupsBeside(c, s.left()/time.Duration(3*len(tests)), &n)...)
 	}
+	// A test is settled once its flaky failure has been reproduced, which ends its search. splitter.owner returns the
+	// test that a group belongs to, which is its last member.
 	settle := func(scenario string, found explore.Found) {
 		if group := s.roster.tests[scenario]; found.Diverged == nil && !s.isOfNeighbor(group, found) {
 			s.watch.settle(s.splitter.owner(scenario), findingOf(group, found.Outcome.Failure, nil))

@@ -24,7 +24,7 @@ func (r *roster) reportBroken(failsPlainly func(run.Test, *explore.Failure) bool
 			b.Found = test.Try(r.env.ctx, explore.Choices{})
 		}
 		if b.Found == nil {
-			r.obstructed(c.test, r.judgeBroken(c.test, b))
+			r.obstructed(c.test, r.judgeBroken(c.test, b)) // reports why the test cannot be searched
 			continue
 		}
 		b.Obstacle = run.NoObstacle
@@ -42,6 +42,7 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 		b.Problem = "it cannot be constructed: " + strings.TrimSpace(b.Problem) + "; " + g.Advice(test)
 		return b
 	}
+	// Wanted is set under --flaky. Divisible says that the test has subtests which can be searched one by one.
 	b, remark, plain := r.tryPlainly(test, b, r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible)
 	if wantsOutside(b) {
 		b, _ = b.Judge(account.Facts{Doubt: account.AfterRefusal}, nil)
@@ -64,13 +65,16 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 // tried.
 const maxPlain = 10
 
+// canTryPlainly reports whether plain go test can serve as the control. It cannot if the test needs the simulated
+// servers of --with (test.With).
 func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
 	return r.env.traits.Generator == nil && !wantsOutside(b) && test.With == nil && !b.UsesEthernet &&
 		r.triedPlainly < maxPlain
 }
 
-// wantsOutside reports whether a test has tried to reach something that the sandbox blocks. The control, plain go test,
-// is sandboxed too, so it cannot show whether the sandbox has caused a failure.
+// wantsOutside reports whether a test has tried to reach something that the sandbox blocks; Remedy then names the
+// servers that it has missed. The control, plain go test, is sandboxed too, so it cannot show whether the sandbox has
+// caused a failure.
 func wantsOutside(b run.Baseline) bool {
 	outside, _ := run.SplitNotes(b.Notes)
 	return len(outside) > 0 || b.Remedy != ""
@@ -81,6 +85,8 @@ func wantsOutside(b run.Baseline) bool {
 func (r *roster) tryPlainly(
 	test run.Test, b run.Baseline, isFinding bool,
 ) (_ run.Baseline, remark string, plain settings.Rate) {
+	// Simulated says that plain go test can be tried, and Persistent that every run so far has failed. stands says that
+	// the failure still counts after the control runs.
 	facts := account.Facts{Simulated: r.canTryPlainly(test, b), Persistent: true}
 	judged, stands := b.Judge(facts, func(control account.Control) account.Outcome {
 		if control == account.Unchanged {

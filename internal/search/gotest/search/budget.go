@@ -15,7 +15,7 @@ func (s *scheduler) chargePlan() time.Duration {
 	took := time.Since(s.build.Began)
 	if over := (took - s.env.For/2).Round(time.Second); over > 0 {
 		s.env.printf("the plan and the replays have taken %v, so --for may be exceeded by %v; %s\n",
-			took.Round(time.Second), over, s.env.traits.Narrow)
+			took.Round(time.Second), over, s.env.traits.Narrow) // Narrow is advice on how to search fewer tests.
 	}
 	return min(took, s.env.For/2)
 }

@@ -101,6 +101,7 @@ func (b *Build) findPackages(patterns []string) (err error) {
 			b.untested = append(b.untested, p.Path)
 		}
 	}
+	// The flag --outside allows connections to other machines. A portable build lacks the features that need Linux.
 	if err := firewall.Check(); err != nil && !b.env.Outside && !portable.On {
 		b.env.Warn(fmt.Errorf("child processes and C code of the tests can reach real servers: %w", err))
 	}
@@ -179,6 +180,7 @@ func (b *Build) compile(packages []gotest.Package, folder string, flags []string
 	if !b.env.Debug {
 		flags = slices.Concat(flags, gotest.NoDebugInfo(o.Toolchain))
 		recipe := binaries.Recipe{Overlay: o, Flags: flags, Tests: true}
+		// Restore takes unchanged binaries from the cache, and Keep stores the new ones in it.
 		batch = binaries.Restore(b.env.ctx, b.cache, recipe, gotest.Targets(packages, folder)...)
 		defer batch.Keep(b.env.ctx)
 	}
@@ -230,12 +232,16 @@ func (t Config) flags() []string { return gotool.Build{Tags: t.Tags, Race: t.Rac
 // Secrets returns what reports hide. Before the first run, a suite with servers may add its own secrets.
 func (b *Build) Secrets() *redact.Secrets { return b.secrets }
 
-// Test returns a test with the flags of this search, whose nodes run its programs.
+// Test returns a test with the flags of this search, whose nodes run its programs. Its callbacks select failures:
+// MayBeTimeout the failures that get a control run without long delays, Postpones the failures that hide a wanted
+// failure, and Accepts the failures that are set aside as accepted.
 func (b *Build) Test(p gotest.Package, name string) run.Test {
 	p.Secrets = b.secrets
 	test := run.Test{Package: p, Name: name, Outside: b.env.Outside, NodePrograms: b.Programs, Assertions: b.binaries}
 	test.Cover, test.With, test.RunServers = b.counters, b.localhost, b.runServers()
 	test.LongDelays, test.Harness, test.Shared = b.env.LongDelays, b.env.Suite, b.shared
+	// Features are the costly features of the simulation that the runs use. Traits say how the runs differ from the
+	// runs of an ordinary Go test.
 	test.Features, test.Traits = b.env.Features, b.env.traits.Runs
 	if is := b.env.MayBeTimeout; is != nil {
 		test.MayBeTimeout = func(f *explore.Failure) bool { return is(findingOf(test, f, nil)) }
@@ -252,6 +258,7 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	test.Accepts, test.SourceTree = b.env.Accepts, b.tree
 	test.AcceptedBy = func(scenario string, f *explore.Failure) string { return b.known.acceptedBy(scenario, f) }
 	test.OwnArgs, _ = run.Expand(b.env.Args...) // prepareServers has reported a missing variable.
+	// OutlastsOldWait reports whether a delay has exceeded a timeout that the test already had before a fix.
 	test.OutlastsOldWait = b.env.OutlastsOldWait
 	return test
 }
@@ -290,11 +297,12 @@ func (b *Build) programsErr() error {
 }
 
 func (b *Build) explainer() explain.Explainer {
+	// With Overtime, shrinking may exceed its time limit until it has made a minimum number of runs.
 	x := explain.Explainer{
 		Overlay: b.Overlay, Flags: b.env.flags(), Parallel: b.env.Parallel, Overtime: b.env.Overtime,
 	}
 	if g := b.env.traits.Generator; g != nil {
-		x.PlainSource = g.WritePlain
+		x.PlainSource = g.WritePlain // writes a generated test as source for plain go test
 	}
 	return x
 }

@@ -253,7 +253,8 @@ func (s *sharing) add(tests []Searched) {
 			Held: known.Held[t.ScenarioName()], Busy: s.Busy, Points: t.Points, Planner: s.Planner,
 			// A run of ops.Check already tries many programs under many schedules, so it needs no guidance.
 			OnlyBlind: t.Programs || test.Alone && !s.Busy && !s.LongDelays,
-			Bursts:    !t.Cluster && t.With == nil, Module: t.Package.Module, Folder: t.Package.Folder,
+			// Bursts allows runs with many aimed delays. t.With is nil unless the test has servers on localhost.
+			Bursts: !t.Cluster && t.With == nil, Module: t.Package.Module, Folder: t.Package.Folder,
 			Group: gotest.Neighbors(t.Name) != nil,
 		})
 		known.guides[t.ScenarioName()] = g
@@ -332,6 +333,7 @@ func (s *sharing) begin(test int) run.Planned {
 	ran := run.Planned{Test: seen.test}
 	ran.Scenario, ran.Seed = seen.report.Scenario, explore.SeedAt(s.Base, t.begun)
 	ran.Index, ran.Plan = seen.planner.Next(ran.Seed)
+	// With CommonStarts, a run shares its package initialization with other seeds.
 	ran.Test.CommonStarts = s.OwnStarts < math.MaxInt && !slices.Contains(seen.early, ran.Plan.Seed)
 	if ran.Test.CommonStarts && len(seen.early) < s.OwnStarts {
 		ran.Test.CommonStarts, seen.early = false, append(seen.early, ran.Plan.Seed)

@@ -10,7 +10,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
 )
 
-// searchCommand returns the command that searches one test, with further flags.
+// searchCommand returns the command that searches one test, with further flags. t.With has the servers of --with.
 func (t Config) searchCommand(test run.Test, flags string) string {
 	flags = t.withFlags(" --run "+textfmt.ShellQuote(test.Pattern())+" "+flags) + t.With.Flags()
 	return "windtunnel " + t.Suite.Traits().Command + " " + t.Suite.Arguments(test.Package.Path, flags)

@@ -32,11 +32,12 @@ func (r Result) Coverage() Coverage {
 			c.Not, c.Skipped = c.Not+s.count(), c.Skipped+s.count()
 		case s.Reason != "":
 			c.Not += s.count()
+		// Orders describes the systematic search of a group of concurrent requests, in windtunnel races.
 		case s.Orders.neverSuffice(), s.lacksAloneRuns, s.inDoubt():
 			c.addHardly(s)
 		case s.Orders.Suffice():
 			c.Searched++
-		case runs >= enoughRuns, s.Alone:
+		case runs >= enoughRuns, s.Alone: // Alone: no other goroutine runs beside the test
 			c.Searched++
 		case s.searchedInParts():
 			c.Searched++
@@ -51,7 +52,7 @@ func (r Result) Coverage() Coverage {
 
 func (c *Coverage) addHardly(s Searchable) {
 	c.Hardly++
-	if s.Runs+s.Earlier >= enoughRuns {
+	if s.Runs+s.Earlier >= enoughRuns { // Earlier counts the runs of earlier searches
 		c.Uncounted++
 	}
 }

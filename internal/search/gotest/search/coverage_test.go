@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// Earlier counts the runs of earlier searches, and Alone marks a test that has only one schedule and needs aloneRuns.
 func TestCoverageCountsUnderExploredTests(t *testing.T) {
 	r := Result{Tests: []Searchable{
 		{Test: "TestOften", Runs: enoughRuns},
@@ -36,6 +37,7 @@ func TestASearchOfSelectedTestsNamesTheFlagsThatItLacks(t *testing.T) {
 
 func TestCoverageSaysWhyGroupsWereNotSearched(t *testing.T) {
 	r := Result{Tests: []Searchable{
+		// NeverMet says that the concurrent requests of the group never overlapped.
 		{Runs: 50, Orders: Orders{NeverMet: true}}, {Reason: noTime}, {Reason: "too many", Unsent: 3},
 	}}
 	require.Equal(t, "searched 0 of 5 groups; 1 under-explored, in fewer than 20 runs that count; 4 not at all "+

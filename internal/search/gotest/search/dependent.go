@@ -17,6 +17,7 @@ import (
 func (r *roster) earlierTests(test run.Test, b run.Baseline) []string {
 	names := r.selected[test.Package.Path]
 	switch at := slices.Index(names, test.Name); {
+	// With is set if the test has servers on localhost.
 	case at < 0 || !r.env.traits.HasGroups || test.With != nil:
 		return nil
 	case b.Parallel:
@@ -35,22 +36,24 @@ func (s *scheduler) admitDependent(tests []*candidate) {
 			continue
 		}
 		var group *candidate
+		// Judge makes control runs, and reports whether the failure still counts. Facts says that the test has run
+		// alone, and has failed in every run.
 		facts := account.Facts{Alone: true, Persistent: true}
-		alone, stands := c.baseline.Judge(facts, func(control account.Control) account.Outcome {
+		alone, stillFails := c.baseline.Judge(facts, func(control account.Control) account.Outcome {
 			if control == account.Unchanged {
 				return c.baseline.Configure(c.test).RunUnchanged(s.env.ctx)
 			}
 			group = s.afterEarlier(c, tests)
 			return account.GoneIf(group != nil)
 		})
-		if stands {
+		if stillFails {
 			continue
 		}
 		members := gotest.Neighbors(group.test.Name)
 		s.env.printf("%s fails alone, so it is searched after %s\n", c.test.ScenarioName(),
 			strings.Join(members[:len(members)-1], ", "))
 		c.test, c.baseline = group.test, new(group.baseline.And(alone))
-		c.baseline.Divisible = false
+		c.baseline.Divisible = false // The group's subtests cannot be searched one by one.
 		s.roster.broken = slices.Delete(s.roster.broken, at, at+1)
 		s.admit([]*candidate{c})
 	}
@@ -68,6 +71,7 @@ func (s *scheduler) afterEarlier(c *candidate, tests []*candidate) *candidate {
 		at, b := slices.Index(earlier, lastMember(other.test.Name)), other.baseline
 		switch {
 		case at < 0 || b == nil || other.test.Package.Path != group.Package.Path:
+		// Leave out a test that cannot be searched, fails by itself, starts a cluster, or uses package sim/ops.
 		case b.Obstacle != run.NoObstacle || b.Found != nil || b.Cluster || b.Programs:
 			earlier = slices.Delete(earlier, at, at+1)
 		default:

@@ -40,6 +40,7 @@ func (b *Build) addDrafts(patterns []string) error {
 	if len(drafts) == 0 {
 		return nil
 	}
+	// The drafts import the library of package ops, which the toolchain must be able to build.
 	if err := opslib.Check(b.Overlay.Toolchain); err != nil {
 		return fmt.Errorf("%s %w", ShortPath(slices.Min(slices.Collect(maps.Keys(drafts)))), err)
 	}

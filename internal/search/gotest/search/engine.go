@@ -178,6 +178,7 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 	}
 	e.scheduler = &scheduler{
 		env: env, build: &b, roster: e.roster, known: &e.replayer.known, knowledge: &e.learning.knowledge,
+		// ownStarts is how many of a test's first seeds run the initialization of its package anew.
 		splitter: e.splitter, plain: e.plain, ownStarts: firstOwnStarts,
 		watch: &searchWatch{
 			env: env, recorder: e.recorder, learning: e.learning, known: &e.replayer.known, tests: tests,
@@ -338,7 +339,7 @@ func (e *Engine) conclude() error {
 	for i := range e.roster.reports {
 		e.countFailures(&e.roster.reports[i])
 		e.replayer.addUnaccepted(e.roster.tests[e.roster.reports[i].Scenario], &e.roster.reports[i])
-		e.roster.account(&e.roster.reports[i], e.replayer.known)
+		e.roster.account(&e.roster.reports[i], e.replayer.known) // records how much the test was searched
 		report := e.roster.reports[i].Report
 		reports = append(reports, e.splitter.filter(e.roster.tests[report.Scenario], report))
 	}
@@ -348,6 +349,7 @@ func (e *Engine) conclude() error {
 	e.roster.addSuiteAccounts()
 	e.result.Tests = e.roster.accounted
 	e.env.printf("%s", e.scheduler.adviseTime(e.result)+e.scheduler.describeOverrun())
+	// Not is the number of tests, or subtests, that were not searched at all.
 	checked, parts := e.result.Coverage(), e.result.subtestCoverage()
 	hasKnown := slices.ContainsFunc(e.replayer.known, func(k *knownFailure) bool { return k.seen != nil })
 	nothing := checked.Not == checked.All() && !hasKnown && e.env.ctx.Err() == nil &&
@@ -368,6 +370,7 @@ func (e *Engine) conclude() error {
 	e.learning.report(&e.result, e.build.counters)
 	e.env.printf("%s%s", e.result.describeInexact(), e.result.describeFewSeeds(e.env.Seeds))
 	e.printCounts()
+	// untouched has the packages that have no folder testdata/failures yet.
 	untouched := slices.DeleteFunc(slices.Clone(e.build.Packages), hasFailuresInTestdata)
 	reports, ofGroups := e.withNeighbors(reports)
 	e.result.Findings = e.reducer.reportAll(reports)
@@ -431,6 +434,8 @@ func (e *Engine) SearchAgain(file explore.File, round Round) (Result, error) {
 	_, name, _ := TestOf(file.Scenario)
 	cause, config := verdict.CauseOf(file), e.env.Config
 	stored := settings.Read(file.Config)
+	// RatedTest is the test on which the failure rate was measured, if the file's test was generated from it. Busy
+	// means delays as on a busy machine, and BusyFeatures are the further kinds of points for them.
 	config.Pattern = gotest.PatternOf(cmp.Or(stored.RatedTest, name))
 	config.Features = stored.Features & settings.BusyFeatures
 	config.Leaks = e.env.Leaks || verdict.SymptomOf(cause) == verdict.Leak

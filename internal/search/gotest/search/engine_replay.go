@@ -35,6 +35,7 @@ func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _
 	defer func() { result.setStatuses() }()
 	if replayed.Verdict == explore.Gone {
 		runs.Passed++
+		// Other has the runs that belong to no test. Unfollowed says that the file no longer fits the code.
 		result.Other, result.Unfollowed = e.replayer.aside, !replayed.Followed()
 		for _, line := range result.Other.Lines() {
 			e.env.printf("%s\n", line)
@@ -43,6 +44,7 @@ func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _
 			e.env.printf("not exact: the test may pass by chance; to find out: %s\n", e.env.VerifyCommand(kept.Path))
 		}
 		// Other failures do not matter to a replay, but a run that was set aside may have had the replayed failure.
+		// Doubts describes such runs. NearReplay marks the runs that had another failure.
 		if doubts := result.Other.Confirm(account.NearReplay).Doubts(); doubts != "" {
 			return result, fmt.Errorf("the replay has no verdict: %s", doubts)
 		}
@@ -74,7 +76,7 @@ func (e *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
 
 // testOf builds the test that a failure file belongs to.
 func (e *Engine) testOf(file explore.File) (run.Test, error) {
-	if settings.Read(file.Config).Loop != "" {
+	if settings.Read(file.Config).Loop != "" { // found by repeating plain go test
 		return run.Test{}, errNoSchedule
 	}
 	if err := e.Open(file); err != nil {

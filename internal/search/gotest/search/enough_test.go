@@ -17,5 +17,5 @@ func TestEnoughTimeCoversEachTest(t *testing.T) {
 	require.Equal(t, 40*s, enoughTime(ten, 0, 2, s))
 	require.Equal(t, 4*time.Minute, enoughTime(ten, 20, 1, s), "tests that have not run count, too")
 	require.Equal(t, 6*time.Minute, enoughTime(append(ten, time.Minute), 0, 1, s), "a slow test gets only its share")
-	require.Equal(t, 2*time.Minute, enoughTime(nil, 5, 1, 45*s), "it is more than what has not been enough")
+	require.Equal(t, 2*time.Minute, enoughTime(nil, 5, 1, 45*s), "it exceeds the time that was not enough")
 }

@@ -61,7 +61,7 @@ func (o Orders) neverSuffice() bool { return o.NeverMet || o.Unjudged != "" }
 // enumeration is incomplete.
 func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 	began := time.Now()
-	var mu sync.Mutex // guards s.roster and s.watch
+	var mu sync.Mutex // guards s.roster, which has the results of each test, and s.watch, which prints the progress
 	s.env.Suite.Enumerate(s.env.ctx, tests, Enumeration{
 		Base: s.env.Base, Seeds: s.env.Seeds, Until: began.Add(s.left() * 9 / 10),
 		Parallel:   cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0)),

@@ -169,8 +169,10 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 	b := c.test.Examine(s.env.ctx, limit)
 	s.pace.add(c.test.Package.Path, time.Since(began))
 	if c.baseline != nil {
-		b = b.After(*c.baseline)
+		b = b.After(*c.baseline) // adds the runs of the earlier baseline, whose time limit was too short
 	}
+	// Found is a failure of the baseline, and Steps is 0 if no run has passed. A search postpones a failure that hides
+	// the failure that it is looking for.
 	if b.Found != nil && b.Steps > 0 && s.env.postpones(c.test, b.Found.Outcome.Failure) {
 		b, _ = b.Judge(account.Facts{Postponed: true}, nil)
 		b.Found = nil
@@ -246,6 +248,8 @@ func (e *env) withoutOthers(c *candidate, all []*candidate) run.Baseline {
 			c.test.ScenarioName())
 		return account.Gone
 	})
+	// And merges two baselines, so that one decision settles the failures of both. Plus adds runs that are already set
+	// aside, and Aside returns a baseline's runs that have not passed.
 	switch {
 	case !stands:
 		return alone.And(b)
@@ -291,6 +295,7 @@ func (e *env) failsBeside(c *candidate, others []*candidate) bool {
 
 // mayBeDisturbed reports whether a baseline has a problem that another test may have caused.
 func mayBeDisturbed(b run.Baseline) bool {
+	// Children says that the test starts processes, and OwnCluster that it uses package sim/cluster.
 	return b.Obstacle == run.Differs || b.Diverges && !b.Children || b.Obstacle == run.AlwaysFails ||
 		b.Found != nil && b.Steps > 0 && !b.OwnCluster
 }

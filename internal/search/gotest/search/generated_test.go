@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// doubting is a Generator that gives a reason to doubt every failure, which makes the failure a note. It gives none
-// once its context has ended, because a real Generator could then make no control runs.
+// doubting is a Generator (a source of generated tests) that gives a reason to doubt every failure, which makes the
+// failure a note. It gives none once its context has ended, because a real Generator could then make no control runs.
 type doubting struct{ Generator }
 
 func (doubting) Doubt(ctx context.Context, _ run.Test, _ explain.Finding) account.Reason {

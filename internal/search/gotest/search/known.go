@@ -55,7 +55,10 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 		switch {
 		case !k.covers(scenario):
 		case k.finding.Accepted != "" && !verdict.OperationsOf(f).Include(verdict.OperationsOf(k.stored.Failure)):
+		// HasValues reports whether f has each value that never varied in the message of the stored failure.
 		case k.finding.Accepted != "" && !k.stored.HasValues(f):
+		// IsSwapped matches a data race with its accesses swapped. OnlyFirstLines marks a file of a release that
+		// compared only the beginning of messages, and WithoutPhrases reduces an identity to that beginning.
 		case verdict.Same(k.pkg, k.seen, f), k.seen != nil && verdict.IsSwapped(k.pkg, k.seen, f):
 			return k
 		case k.seen == nil && k.stored.Is(f):
@@ -97,6 +100,7 @@ func (k *knownFailure) report() explain.Finding {
 	}
 	f.Messages = k.messages.Messages(f, explain.MessageOf(k.pkg.Module, accepted))
 	if f.Messages != nil {
+		// Unplaced is the failure's identity without line numbers. Its Phrases are the words of the whole message.
 		f.Messages.OnlyFirstLines = k.stored.OnlyFirstLines && f.Unplaced.Phrases != ""
 	}
 	return f
@@ -134,8 +138,8 @@ func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
 	}
 }
 
-// newKnown returns the known failure of a file, before the failure has occurred in any run. accepted is the user's
-// reason for accepting it, or "".
+// newKnown returns the known failure of kept, a stored failure file, before the failure has occurred in any run.
+// accepted is the user's reason for accepting it, or "".
 func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted string) *knownFailure {
 	k := &knownFailure{
 		pkg: p, scenario: scenario, also: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),

@@ -69,8 +69,8 @@ func (l *learning) useFolder(all []run.Test, counters *cover.Counters) error {
 	return nil
 }
 
-// report adds to the result how many source lines have had a hold, when runs last saw something new, and the code
-// coverage. It prints them if they were asked for.
+// report adds to the result how many source lines (places) have had a hold, when runs last saw something new, and the
+// code coverage. It prints them if they were asked for.
 func (l *learning) report(result *Result, counters *cover.Counters) {
 	_, result.Places = l.knowledge.places()
 	l.env.printf("%s", describePlaces(result.Places))
@@ -101,6 +101,7 @@ func (l *learning) repeatCommand(test run.Test, found explore.Found) string {
 	}
 	command := l.env.searchCommand(test,
 		fmt.Sprintf("--seed %d --seeds %d --for %v", l.env.Base, found.Index+1, 10*l.env.For))
+	// Stored is the corpus of earlier searches, and Held has the places of their holds.
 	if len(l.knowledge.Stored[test.ScenarioName()]) > 0 || len(l.knowledge.Held[test.ScenarioName()]) > 0 {
 		command += "  # with --out and the corpus that this search started from"
 	}

@@ -50,10 +50,10 @@ func (r *roster) clockGaps() (a account.Account) {
 	scanned := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
 		b, folder := r.examined[name], r.tests[name].Package.Folder
-		if b.OwnCluster || b.Programs {
+		if b.OwnCluster || b.Programs { // The test uses package sim/cluster or sim/ops.
 			continue
 		}
-		if b.ReadsClock && b.Begins.IsZero() {
+		if b.ReadsClock && b.Begins.IsZero() { // Begins is set only if the test runs with the present date.
 			a.AddGap("dates after the simulated "+time.Unix(0, shm.Epoch).UTC().Format(time.DateOnly), remedy)
 		}
 		if scanned[folder] {

@@ -64,7 +64,7 @@ func TestAFileThatIsNotReplayedAsRecordedIsReportedAsNotChecked(t *testing.T) {
 	p.replayOne(run.Test{}, "", kept(settings.Config{Loop: "{}"}), "")
 	require.Len(t, p.omitted.NotReached, 1)
 	p.noteMissingFlags(kept(settings.Config{Tags: "a"}))
-	require.Zero(t, p.aside)
+	require.Zero(t, p.aside) // the account of what the replays have set aside, or not checked
 	p.noteMissingFlags(kept(settings.Config{Tags: "b", Short: true}))
 	require.Contains(t, p.aside.Lines()[0], "--short --tags b")
 }

@@ -24,25 +24,26 @@ func TestASearchGoesOnWhereTheLastOneEnded(t *testing.T) {
 	build("one")
 	m := recall()
 	require.Empty(t, m.Tests)
+	// Once counts the runs whose order of operations was unique. Left has the goroutines that outlive the test.
 	ten := Progress{Runs: 10, Once: 4, Spent: time.Second}
 	examined := run.Baseline{Took: time.Millisecond, Points: 7, Alone: true, Left: []string{"a.f at a.go:1"}}
-	m.Note("TestX", examined, ten, false)
+	m.Note("TestX", examined, ten, false) // the last argument says whether the test has failed
 	m.Note("TestFails", examined, ten, true)
 	require.NoError(t, m.Write())
 
 	m = recall()
 	require.Equal(t, Remembered{examined, ten}, m.Tests["TestX"])
-	require.Equal(t, Remembered{examined, Progress{}}, m.Tests["TestFails"], "it fails next time, too")
+	require.Equal(t, Remembered{examined, Progress{}}, m.Tests["TestFails"], "a failed test loses its progress")
 	m.Note("TestX", examined, Progress{Runs: 20}, false)
 	require.Equal(t, 20, m.Tests["TestX"].Progress.Runs)
-	require.Empty(t, recall("-test.short").Tests, "other flags are another search")
+	require.Empty(t, recall("-test.short").Tests, "progress under other flags does not count")
 
 	build("two")
 	require.Empty(t, recall().Tests, "the package has changed")
 	build("one")
 	require.Len(t, recall().Tests, 2)
 	require.NoError(t, os.WriteFile(m.path, []byte(`{"format": 1, "tests"`), 0o600))
-	require.Empty(t, recall().Tests, "a damaged file costs time only")
+	require.Empty(t, recall().Tests, "a damaged file counts as empty, and is no error")
 }
 
 func TestNothingIsRememberedOfACluster(t *testing.T) {

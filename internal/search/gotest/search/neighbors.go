@@ -70,13 +70,14 @@ func (s *scheduler) mayJoin(c *candidate) bool {
 	if !c.admitted || b.Obstacle != run.NoObstacle || b.Found != nil || len(s.known.of(t.ScenarioName())) > 0 {
 		return false
 	}
+	// A member must not generate programs (package sim/ops), need the present date (Begins), or use servers (With).
 	return !b.Programs && !b.Cluster && !b.Inexact && !t.Package.Ginkgo && b.Begins.IsZero() && t.With == nil &&
 		!b.OnlySkips && !strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
 }
 
 // groups returns, in a random order, the groups of those tests for which reports has no failure.
 func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candidate) {
-	if !s.env.traits.HasGroups || s.env.Wanted != nil {
+	if !s.env.traits.HasGroups || s.env.Wanted != nil { // Wanted is set in a search for a known failure.
 		return nil
 	}
 	failed := map[string]bool{}
@@ -186,7 +187,8 @@ func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit t
 // admitGroup adds the outcome of a group's baseline to n, and reports whether the group needs runs.
 func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needsRuns bool) {
 	b, test := *c.baseline, c.baseline.Configure(c.test)
-	test.EndsAll = false // Each member has had its own search for leaks.
+	// A goroutine that is left at the end is no failure here: each member has had its own search for leaks.
+	test.EndsAll = false
 	s.roster.tests[test.ScenarioName()] = test
 	if b.Obstacle == run.AlwaysFails { // A test may change a variable that a later test reads.
 		b, _, _ = s.roster.tryPlainly(c.test, b, true)
@@ -202,6 +204,7 @@ func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needs
 		n.account.AddGap(strings.Join(gotest.Neighbors(test.Name), ", ")+" in one process ("+problem+")",
 			"try them with go test -run")
 	}
+	// Alone says that the group has only one possible schedule.
 	return Searched{Test: test, Took: b.Took}, b.Obstacle == run.NoObstacle && b.Found == nil && !b.Alone
 }
 

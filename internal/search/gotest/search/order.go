@@ -19,6 +19,7 @@ import (
 // of an earlier failure if the two look alike, or if the delay that explains the earlier failure causes it, too.
 func (r *reducer) reduceAll(found []*foundFailure, total time.Duration, spent func() time.Duration) []explain.Finding {
 	reduced, done := make([]explain.Finding, len(found)), 0
+	// earlier has the delays that have caused earlier failures, which are tried first.
 	reduce := func(i int, limit time.Duration, earlier []overlay.Taken) {
 		r.progress.beginNext()
 		reduced[i] = r.report(found[i], limit, earlier)
@@ -77,6 +78,7 @@ func likenessOf(test run.Test, found *foundFailure, source gotest.Source) likene
 
 // hasEarlierCause reports whether the delay that explains an earlier failure also causes this one.
 func (r *reducer) hasEarlierCause(found *foundFailure, limit time.Duration) bool {
+	// Shrinking may overrun its time by reuseGrace for this check. Enumerated choices need no shrinking.
 	if found.Outcome.Failure.Blocked || r.env.Shrink == 0 || limit <= -reuseGrace ||
 		r.env.Suite.IsEnumerated(found.File.Choices) {
 		return false

@@ -25,7 +25,7 @@ func (s *scheduler) admitLate(tests []*candidate) {
 // searchLate continues the campaign until each test counts as searched.
 func (s *scheduler) searchLate() {
 	s.inOvertime(func() {
-		s.shared.othersWait = false
+		s.shared.othersWait = false // no further tests will be added, so no time is reserved for them
 		s.search(s.left(), focus{enoughWithin: enoughRuns * s.env.MaxFor})
 	})
 }
@@ -42,7 +42,8 @@ func (s *scheduler) inOvertime(work func()) {
 }
 
 // withoutTurn returns what to add to the account of a test whose baseline has not ended. Such a test keeps the search
-// from passing, unless the user has chosen the time of the search.
+// from passing, unless the user has chosen the time of the search. It adds nothing if the baseline already has runs
+// that may be failures (Doubts).
 func (e *env) withoutTurn(c *candidate) account.Account {
 	if e.MaxFor == 0 || c.part || e.ctx.Err() != nil || c.baseline != nil && c.baseline.Aside().Doubts() != "" {
 		return account.Account{}

@@ -50,7 +50,7 @@ func raceOf(f explain.Finding) triage.Race {
 		Key: f.Key, Message: f.BriefMessage(), Suspect: f.Evidence(),
 		Steps: stepsOf(f.Steps), Passing: stepsOf(f.PassingSteps),
 	}
-	if f.Native != nil {
+	if f.Native != nil { // the result of plain go test
 		race.Confirmation = f.Native.String()
 	}
 	return race

@@ -37,7 +37,8 @@ func (l *learning) keepPlaces() (err error) {
 	return nil
 }
 
-// describePlaces returns a line about the holds of a search, or nothing if it has seen no place.
+// describePlaces returns a line about the holds of a search, or nothing if it has seen no place. c.Met counts the
+// places at which a hold has met a fault.
 func describePlaces(c planner.PlaceCounts) string {
 	if c.Seen == 0 {
 		return ""

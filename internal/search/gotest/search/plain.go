@@ -53,9 +53,9 @@ func (p PlainRuns) describe() string {
 type plainStep struct {
 	env      *env
 	build    *Build
-	roster   *roster
+	roster   *roster // accounts for every test: how much it was searched, or why it was not
 	recorder *recorder
-	detector *detector
+	detector *detector // makes simulated runs with the race detector, to reproduce a data race
 
 	runner *plainrun.Runner // nil unless the runs take place
 	early  []*plainrun.Run  // the runs that have ended before the simulated runs began
@@ -195,7 +195,8 @@ func (s *plainStep) mayHang(r Result, path string) bool {
 	}) || slices.ContainsFunc(s.roster.accounted, func(t Searchable) bool { return t.Package == path && t.inDoubt() })
 }
 
-// setAside accounts for a test or a package whose plain run has no result.
+// setAside accounts for a test or a package whose plain run has no result. If the reason is Doubtful, the run may have
+// been a failure, and the verdict is "cannot tell". Any other reason only gives a "not checked" line.
 func (s *plainStep) setAside(what Searchable, reason account.Reason, why error) {
 	if reason.Effect() != account.Doubtful {
 		if reason == account.Interrupted {

@@ -58,6 +58,7 @@ func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 		}
 	}
 	reproduced := s.detector.reproduce(p, open)
+	// s.other is the account of the "not checked" lines, and of the runs that have not passed.
 	r.Findings, s.other = append(r.Findings, reproduced...), s.other.Plus(account.OfFailed(account.Facts{}, len(open)))
 	for _, f := range open {
 		if !explainPlain(r.Findings, plain, f) {
@@ -100,6 +101,7 @@ func explainPlain(all []explain.Finding, plain *plainrun.Run, f plainrun.Failure
 		isLike := other.Key == f.Key || len(other.Operations) > 0 && len(verdict.OperationsOf(f.Failure)) > 0
 		return isOwn && isLike || (isOwn || belongsToPackage(f)) && f.Is(p, other.Failure)
 	})
+	// A finding's Loop describes how its failure has occurred without the simulation.
 	if at >= 0 && all[at].Loop == nil {
 		all[at].Loop, all[at].NotTried = &explain.Looped{Command: plain.Test.Command(f.Mode()), Plain: true}, ""
 	}
@@ -198,6 +200,7 @@ func (s *plainStep) write(plain *plainrun.Run, f plainrun.Failure) explain.Findi
 func (s *plainStep) findingOf(plain *plainrun.Run, f plainrun.Failure, path string) explain.Finding {
 	finding := findingOf(run.Test{Package: plain.Test.Package, Name: f.Test}, f.Failure, nil)
 	finding.File, finding.Times = path, 1
+	// Only says that the failure has not occurred in the simulation.
 	finding.Loop = &explain.Looped{Command: plain.Test.Command(f.Mode()), Plain: true, Only: true}
 	if path != "" {
 		finding.Loop.Verify = s.env.VerifyCommand(path)

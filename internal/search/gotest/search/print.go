@@ -22,7 +22,7 @@ func (e *env) detailf(format string, args ...any) {
 // printCounts prints how much was searched.
 func (e *Engine) printCounts() {
 	noun := e.env.traits.Noun
-	if e.env.Beside {
+	if e.env.Beside { // This search runs tests in groups, beside other tests of their package.
 		e.env.printf("%s beside other tests in %v from base seed %d\n",
 			textfmt.Plural(e.scheduler.neighbors.runs, "run"), e.scheduler.lasted.Round(time.Second), e.env.Base)
 		return
@@ -56,13 +56,14 @@ var timerCalls = []string{"time.Sleep", "time.After", "time.AfterFunc", "time.Ne
 // promisingFlags returns the flags that may find something in tests that have passed. A test without goroutines has no
 // data race, and a package without clocks and timers has no timeout.
 func (e *Engine) promisingFlags() (flags []string) {
+	// Wanted is set if the search looks for one known failure.
 	if !e.env.traits.SuggestsFlags || e.env.Wanted != nil || e.result.Account().Failed > 0 {
 		return nil
 	}
 	var concurrent, timed, leaves bool
 	folders := map[string]bool{}
-	for name, b := range e.roster.examined {
-		if !b.Alone {
+	for name, b := range e.roster.examined { // the baselines of the tests
+		if !b.Alone { // Alone says that the test has no other goroutine or process.
 			concurrent, timed, folders[e.roster.tests[name].Package.Folder] = true, timed || b.ReadsClock, true
 		}
 		leaves = leaves || len(b.Left) > 0
@@ -85,6 +86,7 @@ func (e *Engine) promisingFlags() (flags []string) {
 // list prints the failures, and what to do about them.
 func (e *Engine) list() {
 	explain.Print(e.env.Out, e.result.Findings, e.env.Verbose)
+	// A finding counts unless it is accepted, or only a note.
 	failures := slices.DeleteFunc(slices.Clone(e.result.Findings), func(f explain.Finding) bool { return !f.Counts() })
 	if len(failures) == 0 {
 		return

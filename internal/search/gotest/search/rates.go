@@ -22,7 +22,8 @@ const (
 // addRates measures, within limit, how often further runs have a failure that was shrunk, and adds these rates to the
 // failure's settings.
 func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time.Duration) {
-	// The search has ended at its first failure, so its own runs give no good rate.
+	// A search with the filter Wanted has ended at its first failure, so its own runs give no good rate. Busy also
+	// delays goroutines as on a busy machine.
 	if r.env.Wanted != nil && !e.Test.Programs {
 		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})
 		c.Rate = settings.Rate{Failed: c.Rate.Failed + more.Failed, Runs: c.Rate.Runs + more.Runs}
@@ -30,8 +31,10 @@ func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time
 	c.Provocation = r.provoke(e, limit/2)
 }
 
-// provoke measures, within limit, how often aimed runs have a failure that was shrunk. The sets of concurrent calls
-// that ops.Check generates (Test.Programs) belong to no line of source, so their failures get no such rate.
+// provoke measures, within limit, how often aimed runs have a failure that was shrunk. It measures one rate for each
+// scope: with delays at the failure's lines (AtLines), and anywhere in their functions. The sets of concurrent calls
+// that ops.Check generates (Test.Programs) belong to no line of source, so their failures get no such rate. Neither do
+// the failures of tests with simulated servers on localhost (Test.With).
 func (r *reducer) provoke(e explain.Explanation, limit time.Duration) (p settings.Provocation) {
 	t, failing := e.Test, e.Narrative.Run
 	if t.Programs || t.With != nil || !failing.Ran {

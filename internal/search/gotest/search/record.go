@@ -54,7 +54,8 @@ func (r *recorder) record(f explain.Finding) {
 		Cause: cause, Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
-	// The variant tells apart findings with the same cause. Unplaced identifies the failure without line numbers.
+	// The variant tells apart findings with the same cause. Unplaced identifies the failure without line numbers: Form
+	// has the first words of its message, Phrases has all words, and Waits says where blocked goroutines wait.
 	if id := f.Unplaced; id != (verdict.Identity{Key: id.Key}) || len(f.Operations) > 0 {
 		variant := strings.Join(append([]string{id.Subtest, id.Form, id.Waits}, f.Operations...), " ")
 		recorded.Cause.Variant = fmt.Sprintf("%08x", uint32(choice.HashString(0, variant)))
@@ -65,10 +66,10 @@ func (r *recorder) record(f explain.Finding) {
 	if f.OtherValues { // only values in its message differ from an accepted failure
 		recorded.Cause.Variant += "v"
 	}
-	if !f.HasCluster() && f.Title == "" {
+	if !f.HasCluster() && f.Title == "" { // only findings of windtunnel races have a Title
 		recorded.Race, recorded.Rank = new(raceOf(f)), f.Severity()
 	}
-	for _, test := range f.Also {
+	for _, test := range f.Also { // other tests that fail in the same way
 		recorded.Also = append(recorded.Also, f.Package+"."+test)
 	}
 	if f.File != "" && (f.Accepted == "" || filepath.Dir(f.File) == r.env.Folder) {
@@ -80,7 +81,8 @@ func (r *recorder) record(f explain.Finding) {
 			recorded.Replayer = r.env.withFlags("windtunnel test") + r.env.replayFlags() + " --replay"
 			recorded.Flags = r.env.recheckFlags()
 			f.Replay, f.Page = "", ""
-			if f.Loop != nil && f.Loop.Only { // The file has no schedule.
+			// The failure has occurred only in plain go test, so the file has no schedule.
+			if f.Loop != nil && f.Loop.Only {
 				recorded.Replayer, f.Loop = "windtunnel verify"+recorded.Flags, new(*f.Loop)
 				f.Loop.Verify = ""
 			}

@@ -44,7 +44,7 @@ func searchBeside(t *testing.T, other run.Test, parallel int) (quick, slow Repor
 			{Test: run.Test{Name: "TestQuick", Harness: timed{takes: takes}}, Took: takes}, {Test: other, Took: 1},
 		})
 		s.searchEnough()
-		s.search(s.left(), focus{})
+		s.search(s.left(), focus{}) // all tests, for the remaining time
 		reports := s.shared.finish(t.Context())
 		quick, slow = reports[0], reports[1]
 	})
@@ -56,6 +56,7 @@ func TestALivelockIsReportedAndLeavesOthersTheirTime(t *testing.T) {
 		quick, slow := searchBeside(t, run.Test{Name: "TestSpin", Harness: timed{takes: time.Hour}}, parallel)
 		require.Greater(t, quick.Progress.Spent, 25*time.Second*time.Duration(parallel))
 		require.Len(t, slow.Found, 1)
+		// Missing counts the runs that have started, but whose end the account has not counted.
 		require.Equal(t, slow.Found[0].Times, slow.account.Missing(), "the other runs are accounted for")
 	}
 }
@@ -78,6 +79,7 @@ func TestSlowProgramsAreNeitherAFailureNorAPass(t *testing.T) {
 func TestARunThatMakesTheSearchLateIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out strings.Builder
+		// The script lists the results of each test's runs.
 		suite := scriptOf("TestA: pass*4 slow pass\nTestB: pass", t.TempDir())
 		suite.takes = time.Second
 		c := Config{Suite: suite, For: 40 * time.Second, Parallel: 1, Out: &out, Err: io.Discard}

@@ -43,8 +43,8 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (r
 	if test.NeedsLinux != nil {
 		return test, findings.Replayed{}, fmt.Errorf("%s: its test %w", kept.Path, test.NeedsLinux)
 	}
-	// Try few similar orders, because each restarts the service. A search or `windtunnel verify` covers all orders
-	// faster.
+	// Enumerated choices are an order of a web service's database statements. Try few similar orders, because each
+	// restarts the service. A search or `windtunnel verify` covers all orders faster.
 	const maxSimilarOrders = 3
 	if p.env.Suite.IsEnumerated(kept.File.Choices) {
 		similar = maxSimilarOrders
@@ -57,7 +57,7 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (r
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
 		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
 	}
-	if err != nil && failed.Count(account.MayFail) > 0 {
+	if err != nil && failed.Count(account.MayFail) > 0 { // MayFail: a refused write may have hidden a failure.
 		err = refusedReplayError{err}
 	}
 	if test.Inexact && replayed.Verdict == explore.Identical { // Only the verdicts were compared.
@@ -114,6 +114,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 	case hasNoSchedule(kept):
 		p.omit(kept, errNoSchedule.Error())
 		return
+	// With names the servers, such as a database, with which the failure was recorded.
 	case needsDetector && p.detector.isAvailable && settings.Read(kept.File.Config).With == "":
 		p.replayIn(p.detector.engineOf(test.Package), "its test", kept, accepted)
 		return
@@ -183,6 +184,7 @@ func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replaye
 	}
 	if earlier != nil && isListed {
 		earlier.also = slices.Concat(earlier.also, k.also)
+		// Fixed has the values in the failure's message that have never varied.
 		earlier.stored.Fixed = earlier.stored.Fixed.Common(k.stored.Fixed)
 	}
 	p.recorder.record(k.finding)
@@ -333,9 +335,9 @@ func acceptedFirst(kept []findings.Kept, accepted map[string]string) []findings.
 	return slices.SortedStableFunc(slices.Values(kept), func(a, b findings.Kept) int { return rank(b) - rank(a) })
 }
 
-// forKept returns the test with the servers for a kept failure: the servers of the search, with the faults of the file.
-// It is not ok if the file needs servers and the search has none, because a setup command that only a file names is
-// never run.
+// forKept returns the test with the servers (Test.With) for a kept failure: the servers of the search, with the faults
+// of the file. It is not ok if the file needs servers and the search has none, because a setup command that only a file
+// names is never run.
 func (p *replayer) forKept(test run.Test, kept findings.Kept) (_ run.Test, ok bool) {
 	recorded, err := run.WithOf(kept.File)
 	switch {

@@ -30,9 +30,9 @@ import (
 type reducer struct {
 	env      *env
 	build    *Build
-	replayer *replayer
-	learning *learning
-	splitter *splitter
+	replayer *replayer           // replays the failure files from before the search
+	learning *learning           // what the runs have shown besides failures
+	splitter *splitter           // adds subtests to the search as separate tests
 	tests    map[string]run.Test // by scenario
 	failing  failingRuns
 	samples  sampledFailures
@@ -93,6 +93,7 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 				continue
 			}
 			if slices.ContainsFunc(all, func(f *foundFailure) bool {
+				// A group is a test that consists of several tests, its members, which run in one process.
 				return hasMemberOf(test, r.tests[f.scenario]) && test.Same(f.Outcome.Failure, cause)
 			}) {
 				continue // A test that runs after other tests also has their failures.
@@ -196,7 +197,9 @@ const reuseGrace = 15 * time.Second
 // testFor returns the test with the settings for reducing a failure.
 func (r *reducer) testFor(found *foundFailure) run.Test {
 	test, cause := r.tests[found.scenario], found.Outcome.Failure
-	if r.env.postpones(test, cause) { // The test has this failure in every run, so it must be reported.
+	// A postponed failure neither passes nor fails its run. The test has this failure in every run, so it must be
+	// reported: turn off the postponing, and the control runs for timeouts.
+	if r.env.postpones(test, cause) {
 		test.MayBeTimeout, test.Postpones = nil, nil
 	}
 	return r.env.forFailure(test, cause)
@@ -208,13 +211,13 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 	test, cause := r.testFor(found), found.Outcome.Failure
 	f := findingOf(test, cause, nil)
 	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
-	if cause.Blocked || test.IsHalted() { // The run was ended from outside, or not recorded.
+	if cause.Blocked || test.IsHalted() { // The run was ended from outside, or no further run may start (IsHalted).
 		return r.withoutFile(f, test, found.Found)
 	}
 	var e explain.Explanation
-	reduced := r.env.Suite.IsEnumerated(found.File.Choices)
+	reduced := r.env.Suite.IsEnumerated(found.File.Choices) // an enumerated order of statements needs no shrinking
 	explainer := r.explainer()
-	explainer.Share = max(limit, 1)
+	explainer.Share = max(limit, 1) // the time budget for this failure
 	if reduced {
 		e = r.unreduced(test, found.Found)
 	} else if r.env.Shrink > 0 && limit > -reuseGrace {
@@ -249,6 +252,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 		f.Kind = explain.KindOf(e.Cause, e.File.Choices)
 	}
 	f.Test, f.Key, f.Message, f.Stack = e.Test.Name, e.Cause.Key, e.Cause.Message, e.Cause.Stack
+	// Native is the result of the confirmation with plain go test.
 	f.Function, f.Native, f.FailedIn = e.Cause.Function, e.Native, e.Cause.Subtest
 	f.Operations = verdict.OperationsOf(e.Cause)
 	f.Undescribed = r.env.ctx.Err() != nil && !e.Narrative.Run.Ran
@@ -394,6 +398,8 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 		Function: cause.Function, Message: cause.Message, Stack: cause.Stack, Inexact: test.Inexact,
 		Secrets: test.Package.Secrets,
 	}
+	// Unplaced identifies the failure without its line numbers. Operations has the operations of ops.Check that it
+	// concerns.
 	f.Unplaced, f.Operations = verdict.Unplaced(test.Package, cause), verdict.OperationsOf(cause)
 	nameNeighbors(&f, records.Log{})
 	return f

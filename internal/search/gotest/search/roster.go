@@ -73,7 +73,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		}
 		for _, name := range names {
 			switch {
-			case gotest.Skips(r.env.Without, topOf(name)):
+			case gotest.Skips(r.env.Without, topOf(name)): // Without is the pattern of -skip
 			case r.env.traits.AreGoTests && !strings.HasPrefix(name, "Test"):
 				r.examples.AddGap(topOf(name), "only go test runs Examples and fuzz targets")
 			default:
@@ -99,6 +99,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		return nil, fmt.Errorf("no %s matches %q and not %q", r.env.traits.Noun, r.env.Pattern, r.env.Without)
 	case len(all) == 0:
 		return nil, fmt.Errorf("no %s matches %q", r.env.traits.Noun, r.env.Pattern)
+	// env.group names tests that are searched together in one process, if there are any.
 	case len(all) < len(gotest.Neighbors(r.env.group)):
 		return nil, fmt.Errorf("one of the tests %s no longer exists", r.env.group)
 	}
@@ -150,6 +151,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		// test ignores leaked goroutines, so they are not the wanted failure.
 		test.EndsAll = b.EndsAll && (r.env.Wanted == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
+		// b.EndsAll means that the baseline has leaked no goroutine. With test.EndsAll, a leak is a failure.
 		r.tests[name], r.examined[name] = test, b
 		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
 			r.admitWithoutRuns(test)
@@ -246,7 +248,7 @@ func (r *roster) outOfTime(resumes bool) {
 	if tests == 0 {
 		return
 	}
-	advice := "use a longer --for, or " + r.env.traits.Narrow
+	advice := "use a longer --for, or " + r.env.traits.Narrow // Narrow is the advice on how to select fewer tests
 	if resumes {
 		advice = "the next call begins with what is left"
 	}
@@ -349,6 +351,7 @@ func (r *roster) account(report *Report, known knownFailures) {
 	if r.env.traits.HasGroups {
 		searched.Test = lastMember(searched.Test)
 	}
+	// Alone means that no other goroutine has run beside the test, and Interacts that some run had concurrency.
 	searched.Alone = searched.Alone && !report.Progress.Interacts
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
 	searched.Account = r.accountOf(report, unseeded)

@@ -54,16 +54,16 @@ func (s *scheduler) searchTests(all []run.Test) {
 		return nil
 	})
 	s.watch.started, s.watch.printed = s.began, s.began
-	s.watch.settleKnown(all)
+	s.watch.settleKnown(all) // A test needs no search if a failure file already shows its wanted failure.
 	s.shared = s.campaign().open()
 	s.shared.othersWait = true
-	tests := s.candidates(s.enumerate(all))
+	tests := s.candidates(s.enumerate(all)) // enumerate first runs the systematic search.
 	s.all = tests
 	s.admitAll(tests, minLastLimit)
 	s.admitLate(tests)
-	s.admitDependent(tests)
+	s.admitDependent(tests) // the tests that pass only after earlier tests
 	s.describeBaselines(tests)
-	if s.env.Beside {
+	if s.env.Beside { // Tests run in groups, with the tests of their package that can disturb them.
 		s.search(s.left()/4, focus{enoughWithin: s.env.For, onlyFirst: true})
 		s.neighbors = s.searchBeside(tests)
 		s.finish(s.shared.finish(s.env.ctx))
@@ -83,7 +83,8 @@ func (s *scheduler) searchTests(all []run.Test) {
 		s.searchEnough()
 	}
 	limit := max(s.left(), time.Millisecond)
-	if len(s.roster.orders) == 0 { // The first runs may have taken all the time.
+	// s.roster.orders is empty unless interleavings were enumerated. The first runs may have taken all the time.
+	if len(s.roster.orders) == 0 {
 		limit = max(limit, s.env.For/4-s.took)
 	}
 	reserved := s.neighborTime(tests, limit)
@@ -175,7 +176,7 @@ func (s *scheduler) admit(examined []*candidate) {
 	examined = slices.DeleteFunc(examined, s.splitter.needsSuite)
 	for _, c := range examined {
 		c.before = s.memory[c.test.Package.Path].resume(c.test.Name, *c.baseline)
-		if c.suspected {
+		if c.suspected { // The test has failed in the plain run.
 			c.before = Progress{}
 		}
 	}

@@ -24,7 +24,7 @@ func TestASlowTestGetsALongerTimeLimitForEachRetry(t *testing.T) {
 	}
 	require.Equal(t, []time.Duration{1, 4, 16, 40}, limits)
 	require.Equal(t, longest, (&candidate{}).nextLimit(time.Minute, longest), "a single test has all the time")
-	require.Zero(t, (&candidate{baseline: &run.Baseline{}}).nextLimit(time.Second, longest), "it has been examined")
+	require.Zero(t, (&candidate{baseline: &run.Baseline{}}).nextLimit(time.Second, longest), "the baseline is complete")
 }
 
 // concluded returns the result and the error of a search whose tests have these baselines, and one run each.
@@ -66,7 +66,7 @@ func TestEveryTestHasAStatus(t *testing.T) {
 }
 
 func TestATestWithOneScheduleNeedsOnlyAFewRuns(t *testing.T) {
-	result, err := concluded(t, run.Baseline{Alone: true})
+	result, err := concluded(t, run.Baseline{Alone: true}) // Alone: only one schedule is possible
 	require.NoError(t, err)
 	require.Equal(t, Coverage{Hardly: 1}, result.Coverage())
 }
@@ -76,6 +76,7 @@ func TestWhatCheckedNothingIsNoPass(t *testing.T) {
 	_, err := concluded(t, run.Baseline{Obstacle: run.Skips}, run.Baseline{OnlySkips: true})
 	require.EqualError(t, err, "none of these tests can be searched")
 	for _, obstacle := range []run.Obstacle{run.NoRun, run.TooSlow, run.Differs} {
+		// OwnCluster means that the test uses package sim/cluster, so plain go test skips it.
 		_, err = concluded(t, run.Baseline{}, run.Baseline{Obstacle: obstacle, Problem: "x", OwnCluster: true})
 		require.ErrorContains(t, err, "could not run, and go test skips such tests: example.com/a.TestB")
 	}
@@ -118,6 +119,7 @@ func TestGroupsCountOnlyWithRunsInWhichTheirRequestsOverlapped(t *testing.T) {
 		}
 	}
 	require.NoError(t, s.conclude(), "some groups have run")
+	// Uncounted has the under-explored groups that had enough runs, of which too few count.
 	require.Equal(t, Coverage{Searched: 1, Hardly: 1, Not: 2, Skipped: 1, Uncounted: 1}, s.result.Coverage())
 	require.Regexp(t, `never: skipped: in 50 of 50 runs .* 429 .* rate limiter`, out.String())
 	require.Contains(t, out.String(), "seldom: in 45 of 50 runs")
@@ -138,5 +140,5 @@ func TestTheAdviceForATestFitsTheCauseOfItsProblem(t *testing.T) {
 	require.Contains(t, result.describeInexact(),
 		"1 test with real processes, sockets or files, such as example.com/a.TestD")
 	require.Contains(t, result.describeFewSeeds(1), "--seeds 1 has ended the runs")
-	require.Empty(t, result.describeFewSeeds(8), "time has ended them")
+	require.Empty(t, result.describeFewSeeds(8), "the time limit has ended the runs, not --seeds")
 }

@@ -78,6 +78,7 @@ func TestGoroutinesThatLeakInEveryRunAreReported(t *testing.T) {
 		var out bytes.Buffer
 		s := New(t.Context(), Config{Leaks: leaks, Verbose: true, Out: &out})
 		var all []*candidate
+		// Left has the places of leaked goroutines, and EndsAll means that none has leaked.
 		for i, b := range []*run.Baseline{{Left: []string{place}}, {Left: []string{place}}, {EndsAll: true}} {
 			test := run.Test{Package: gotest.Package{Path: "example.com/a"}, Name: "Test" + "ABC"[i:i+1]}
 			all = append(all, &candidate{test: test, baseline: b})
@@ -103,7 +104,7 @@ func TestStoredFailuresOfSubtestsBelongToTheirTest(t *testing.T) {
 		require.Equal(t, want, scenario, kept)
 		require.Equal(t, want != "", ok, kept)
 		if ok {
-			require.Equal(t, kept, "example.com/a."+test.Name, "its subtests are those of the file")
+			require.Equal(t, kept, "example.com/a."+test.Name, "the subtests come from the failure file")
 		}
 	}
 }
@@ -128,7 +129,7 @@ func TestFailuresAtTheSameProductLineAreOneFinding(t *testing.T) {
 	s.replayer.known = knownFailures{known}
 	all := s.reducer.distinct(reports)
 	require.Len(t, all, 1+3+2+3)
-	require.Equal(t, "no end at a_test.go:5", all[5].Outcome.Failure.Key, "as in the report, before failed checks")
+	require.Equal(t, "no end at a_test.go:5", all[5].Outcome.Failure.Key, "a hang comes before failed checks")
 	require.Equal(t, "panic at a.go:7", all[0].Outcome.Failure.Key, "a crash of the program comes first")
 	require.Equal(t, []string{"TestB", "TestC"}, all[0].also)
 	require.Equal(t, 10, known.finding.Runs)

@@ -8,7 +8,9 @@ import (
 )
 
 // A contender is a test that may get the next run of a search. Its field took is the time of a run without delays, and
-// alone says that the test has only one schedule. Progress.Once counts the runs whose order of operations was unique.
+// alone says that the test has only one schedule. begun counts the runs that this search has begun, and active the runs
+// that have not ended. Progress.Once counts the runs whose order of operations was unique. In a budget, share is the
+// time that each test gets.
 func TestTestsThatCanRaceGetMoreRuns(t *testing.T) {
 	const ms = time.Millisecond
 	searched := func(runs, once int, spent time.Duration) Progress {
@@ -71,7 +73,7 @@ func TestASlowTestTakesNoTimeFromFastTests(t *testing.T) {
 	share := 5 * time.Second
 	require.Equal(t, 0, next(open, tests, budget{share: share, left: 11 * time.Second}))
 	require.Equal(t, 3, next(open, tests, budget{share: share, left: 10 * time.Second}),
-		"the end belongs to the slow ones")
+		"slow tests run at the end of the search")
 	require.Equal(t, 3, next([]int{1, 3}, tests, budget{share: share, left: 20 * time.Second}), "the others have ended")
 	tests[3].begun, tests[3].active = 1, 1
 	require.Equal(t, 0, next(open, tests, budget{share: share, left: 6 * time.Second}))
@@ -109,6 +111,7 @@ func TestFirstPassRunsOnlyQuickUnderExploredTests(t *testing.T) {
 		{took: 40 * ms, Progress: Progress{Runs: enoughRuns - 1, Spent: 760 * ms}},
 	}
 	open := []int{0, 1, 2, 3}
+	// The focus selects the under-explored tests that can get enough runs within a second.
 	b := budget{share: time.Second, left: time.Minute, focus: focus{enoughWithin: time.Second}}
 	require.Equal(t, 3, next(open, tests, b))
 	tests[3].active = 1
@@ -143,5 +146,5 @@ func TestFailedAndSequentialTestsYieldToUntriedTests(t *testing.T) {
 	require.Equal(t, -1, choose(true), "other tests wait for their baselines")
 	require.Equal(t, 0, choose(false))
 	tests[1].begun = 0
-	require.Equal(t, 1, choose(true), "a first run is no further run")
+	require.Equal(t, 1, choose(true), "a test's first run is never withheld")
 }

@@ -94,11 +94,11 @@ func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit tim
 		d, test := fresh[i], fresh[i].test
 		test.Timeout = max(min(limit/2, time.Minute), minFirstLimit)
 		switch {
-		case d.baseline.Specs:
+		case d.baseline.Specs: // The subtests are Ginkgo specs.
 			test.Timeout = time.Minute
 			d.list, d.unlisted = subtests.ListSpecs(s.env.ctx, test)
 		case time.Now().Before(deadline):
-			d.list.Extend(s.env.ctx, test, s.env.Without, deadline)
+			d.list.Extend(s.env.ctx, test, s.env.Without, deadline) // Without is the value of -skip.
 		}
 	})
 	for _, d := range fresh {
@@ -157,7 +157,7 @@ func (s *splitter) needsSuite(c *candidate) bool {
 	stopped := b.Obstacle != run.NoObstacle && b.Obstacle != run.Differs || b.OnlySkips && !p.Skipped
 	if p.suite.baseline.Specs { // A list of Ginkgo specs does not say which fail or skip themselves.
 		stopped = stopped && b.Obstacle != run.Skips
-		p.Broken = stopped && !p.suite.healthy()
+		p.Broken = stopped && !p.suite.healthy() // Broken: the subtest fails or hangs in its suite, too.
 	}
 	p.inSuite = unconfirmed || stopped && !p.Broken
 	if unconfirmed {
@@ -233,7 +233,8 @@ func (s *splitter) filter(test run.Test, report explore.Report) explore.Report {
 	return report
 }
 
-// nest takes the results of all tests, and moves the result of each part into the Subtests of its suite.
+// nest takes the results of all tests (a Searchable is the result of one test), and moves the result of each part into
+// the Subtests of its suite.
 func (s *splitter) nest(accounted []Searchable) (tests []Searchable) {
 	byScenario := map[string]Searchable{}
 	for _, t := range accounted {

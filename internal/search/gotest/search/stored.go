@@ -40,15 +40,15 @@ func (p *replayer) replayStored(packages []gotest.Package, own, selected []run.T
 		all = slices.DeleteFunc(all, func(k findings.Kept) bool {
 			_, name, _ := TestOf(k.File.Scenario)
 			return !p.env.needsOwnBuild(selected, k) || len(gotest.Select(p.env.Pattern, []string{topOf(name)})) == 0 ||
-				gotest.Skips(p.env.Without, topOf(name))
+				gotest.Skips(p.env.Without, topOf(name)) // Without is the value of -skip.
 		})
 		for _, k := range acceptedFirst(all, accepted) {
 			// The shard that searches a test must know its failures. The other files are divided among the shards.
 			_, _, isOwn := testOfKept(own, k.File.Scenario)
 			_, _, isSelected := testOfKept(selected, k.File.Scenario)
-			isShared := slices.ContainsFunc(shards.Share(p.env.Shard, all), // the file is in this shard's share
+			isInShare := slices.ContainsFunc(shards.Share(p.env.Shard, all), // the file is in this shard's share
 				func(other findings.Kept) bool { return other.Path == k.Path })
-			if p.env.ctx.Err() == nil && (isOwn || !isSelected && (isShared || folder == p.env.Folder)) {
+			if p.env.ctx.Err() == nil && (isOwn || !isSelected && (isInShare || folder == p.env.Folder)) {
 				p.replayInOwnBuild(k, accepted[k.Path])
 			}
 		}

@@ -23,7 +23,7 @@ import (
 type timedSuite struct {
 	singleTests
 	took   map[string]time.Duration                 // the duration of one run, by test name
-	maxFor time.Duration                            // see Config.MaxFor
+	maxFor time.Duration                            // the time up to which the search runs over its limit
 	each   func(run.Test, overlay.Run, *run.Result) // may change the result of each run; may be nil
 }
 
@@ -86,7 +86,7 @@ func TestEachTestGetsItsTurnIfTheUserSetsNoTimeLimit(t *testing.T) {
 	patient := timedSuite{maxFor: run.GoTestTimeout}
 	e, _ := patient.search(t, time.Minute, testsOf(100, 100*time.Millisecond), testsOf(1, 5*time.Second))
 	require.Equal(t, 101, countWithRuns(e, enoughRuns))
-	require.Less(t, e.scheduler.overtime, 6*time.Minute, "it ends with the last turn")
+	require.Less(t, e.scheduler.overtime, 6*time.Minute, "the search ends once each test has had its turn")
 
 	for maxFor, doubts := range map[time.Duration]string{0: "", run.GoTestTimeout: "1 run did not end in time"} {
 		e, _ = timedSuite{maxFor: maxFor}.search(t, time.Minute, testsOf(3, time.Millisecond), testsOf(1, time.Hour))

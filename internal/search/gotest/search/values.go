@@ -82,6 +82,9 @@ func (e *Engine) measureValues(
 		return "measuring which values vary in the message of " + test.Name
 	})()
 	long := explain.NeedsLongDelays(replayed, file.Choices)
+	// The search begins with other seeds than the file's. Exhaustive gives all runs even to a test with one schedule,
+	// Busy adds the delays of a busy machine, and OwnStarts is the number of runs that start a new process instead of
+	// using a run server.
 	fresh := Campaign{
 		Base: ^file.Seed, Seeds: freshBatch, For: measureFor, Parallel: e.env.Parallel, Exhaustive: true,
 		LongDelays: long && !config.Busy, Busy: long && config.Busy, OwnStarts: firstOwnStarts,

@@ -55,7 +55,8 @@ func scriptOf(input, folder string) *scripted {
 	return s
 }
 
-// singleTests is GoTests without groups of neighbors.
+// singleTests is GoTests, the suite of ordinary Go tests, without groups of neighbors: tests that run together in one
+// process.
 type singleTests struct{ GoTests }
 
 func (s singleTests) Traits() Traits {
@@ -225,5 +226,5 @@ func TestATestWhoseRunsAllHaveAnAcceptedFailureIsNotSearched(t *testing.T) {
 	r := search("TestA: crash*20 pass crash") // One of the other schedules of its baseline passes.
 	require.False(t, r.Failed())
 	require.Equal(t, "each of its runs has an accepted failure", r.Tests[0].Reason)
-	require.Equal(t, Coverage{Not: 1}, r.Coverage())
+	require.Equal(t, Coverage{Not: 1}, r.Coverage()) // One test is not searched.
 }

@@ -8,4 +8,5 @@ import "io/fs"
 
 func inodeOf(fs.FileInfo) (_ inode, ok bool) { return inode{}, false }
 
+// copyExtended would copy the extended attributes of one file to another.
 func copyExtended(_, _ string) {}

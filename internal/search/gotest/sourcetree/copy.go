@@ -72,7 +72,7 @@ func (c *privateCopy) update(ctx context.Context) error {
 	if c.files == nil {
 		c.files = map[string]copied{}
 		for _, top := range c.repository.tops {
-			c.files[top] = copied{own: lstat(c.pathOf(top))}
+			c.files[top] = copied{own: lstat(c.pathOf(top))} // own has the attributes of the copy
 		}
 	} else if c.version == version {
 		return nil

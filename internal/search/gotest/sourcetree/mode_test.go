@@ -56,7 +56,7 @@ func TestOnlyTheFirstFailureWithAnInterruptedSystemCallIsRepeated(t *testing.T) 
 	o.HasFailed = true
 	p, again := placement{}.next(o)
 	require.True(t, again)
-	require.Equal(t, withRestarts, p.test)
+	require.Equal(t, withRestarts, p.test) // withRestarts is the mode that restarts interrupted system calls.
 	_, again = p.next(o)
 	require.False(t, again)
 }

@@ -55,6 +55,7 @@ func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output
 		process.Env = slices.Concat(process.Env, v.Env)
 		usesGuard := portable.On && v.Writes != nil
 		if usesGuard {
+			// The zones tell the process which folders it may write to.
 			process.Env = append(process.Env, shm.ZonesVariable+"="+string(v.Zones))
 			v.Writes.LoseTrack() // A plain process does not record which files it writes.
 		}
@@ -79,7 +80,8 @@ func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output
 	return ended, output, err
 }
 
-// Unjudged reports whether an error of RunPlain means that the run says nothing about the test.
+// Unjudged reports whether an error of RunPlain means that the run says nothing about the test: it was refused, or did
+// not start because an earlier run has left changes in the user's folders (ErrHalted).
 func Unjudged(err error) bool {
 	return Refused(err) || errors.Is(err, ErrHalted) || portable.Refused(err)
 }

@@ -132,7 +132,7 @@ func (s *syncer) syncFolder(path string, original fs.FileInfo, ownMode fs.FileMo
 		}
 	}
 	if all {
-		copyExtended(path, s.pathOf(path))
+		copyExtended(path, s.pathOf(path)) // extended attributes (xattrs)
 	}
 	own := lstat(s.pathOf(path))
 	if own != nil && own.Mode() == original.Mode() && own.ModTime().Equal(original.ModTime()) {

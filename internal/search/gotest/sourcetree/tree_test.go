@@ -46,7 +46,8 @@ func newFixture(t *testing.T) fixture {
 	return f
 }
 
-// run makes a run of a test.
+// run makes a run of a test. process stands for the test's process: its View has its folder and the paths that it may
+// change, and View.Writes records the writes that were made or refused.
 func (f fixture) run(test string, process func(View) Ending) error {
 	return f.Run(f.t.Context(), Request{Package: f.p, Test: test}, func(_ context.Context, v View) Ending {
 		return process(v)
@@ -140,6 +141,7 @@ func TestACopyIsPrivateAndRemovingItFollowsNoLinks(t *testing.T) {
 	require.NoError(t, os.Symlink("../../../shared", f.p.Folder+"/data/out"))
 	before := state(t, f.home)
 	f.inCopy(func(v View) {
+		// ZoneAround is the folder that contains the copy, and links to the neighbors of the repository.
 		require.Equal(t, fs.ModeDir|0o700, lstat(v.Zones.Folder(shm.ZoneAround)).Mode())
 		require.False(t, os.SameFile(lstat(v.Folder+"/a"), lstat(f.p.Folder+"/a")))
 		require.FileExists(t, v.Folder+"/../../shared/s")
@@ -171,6 +173,7 @@ func TestRepositoryAndHomeStayReadOnlyBelowATemporaryFolder(t *testing.T) {
 	t.Setenv("PATH", "") // In a new home folder, the go command starts a child that writes telemetry after the test.
 	require.NoError(t, f.run("TestA", func(v View) Ending {
 		for path, want := range map[string]bool{"/new": true, "/m/.env": false, "/shared/s": false, "": false} {
+			// IsOpen reports whether a run may write the path.
 			require.Equal(t, want, v.Zones.Of(f.home+path).IsOpen(), path)
 		}
 		return Ending{}

@@ -24,7 +24,7 @@ type View struct {
 }
 
 // IsInPlace reports whether the process may be changing the user's own files. Such a process must get the time to undo
-// its changes before it is killed.
+// its changes before it is killed. Only such a view has Temporary, a TMPDIR that the caller provides.
 func (v View) IsInPlace() bool { return v.Temporary != "" }
 
 // IsPrivate reports whether the process has a private copy or a private home folder.

@@ -16,7 +16,8 @@ import (
 )
 
 // hasFirewall reports whether the kernel, by a seccomp filter, enforces the zones, which say in which folders a run may
-// write. Otherwise the overlay's patched standard library enforces them.
+// write. Otherwise the overlay's patched standard library enforces them, as in a portable build, which lacks the
+// features that need Linux.
 func hasFirewall() bool { return !portable.On && firewall.Check() == nil }
 
 // usualTemporary has the folders that programs use whatever TMPDIR is.
@@ -59,7 +60,7 @@ func closedFolders(p gotest.Package, module string) []string {
 	if home, err := os.UserHomeDir(); err == nil && !slices.Contains(usualTemporary, filepath.Clean(home)) {
 		folders = append(folders, home)
 	}
-	if p.Main != "" {
+	if p.Main != "" { // the folder of a main module that replaces the package's module
 		folders = append(folders, p.Main)
 	}
 	for _, repository := range slices.Concat(

@@ -63,6 +63,8 @@ func treeOf(visits []shm.Visit) (t tree) {
 			waker = add(uint32(v.Object), nil)
 		}
 		g := add(v.Goroutine, waker)
+		// Site, Dependency and Inner are hashes of lines on the stack: in the module, in other modules, and where the
+		// goroutine synchronizes outside of the module.
 		if v.Site|v.Dependency != 0 && (len(g.steps) == 0 || g.steps[len(g.steps)-1].point != v.Point) {
 			site := choice.Mix(uint64(v.Site)<<32|uint64(v.Dependency), uint64(v.Inner)<<8|uint64(v.Access))
 			g.steps, g.latest = append(g.steps, step{v.Point, site}), v.Site

@@ -65,6 +65,8 @@ func TryInSuite(ctx context.Context, alone run.Test, found explore.Found, compan
 		return account.Unclear
 	}
 	f := failure{cause: cause, anchors: anchorsOf(r.Result), conditions: explore.Choices{}}
+	// maxPeriods is the number of parts of a run in which searchIn adds delays: the subtest, the setup and the
+	// teardown.
 	f.sites, f.runs = sitesOf(r.Visits), minSearchRuns+maxPeriods*found.Index
 	for key, answer := range choices {
 		if _, isDelay := gotest.DelayOf(key, answer); !isDelay {
@@ -73,7 +75,7 @@ func TryInSuite(ctx context.Context, alone run.Test, found explore.Found, compan
 	}
 	for _, t := range companions {
 		t.Timeout, t.MaxSteps = alone.Timeout, alone.MaxSteps+run.SpareSteps
-		t.EndsAll = verdict.SymptomOf(cause) == verdict.Leak
+		t.EndsAll = verdict.SymptomOf(cause) == verdict.Leak // a goroutine that outlives the test is a failure
 		outcome := f.repeatIn(ctx, t)
 		if outcome == account.Gone {
 			outcome = f.searchIn(ctx, t)

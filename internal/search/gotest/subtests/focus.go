@@ -20,6 +20,7 @@ import (
 // run. Anchors do not fit goroutines that subtests share, such as the goroutines of a server's connections, because
 // earlier subtests have already used them.
 func (f failure) searchIn(ctx context.Context, t run.Test) account.Outcome {
+	// Bursts allows runs with many aimed delays.
 	g := planner.New(planner.Options{
 		LongDelays: t.LongDelays, Bursts: true, Module: t.Package.Module, Folder: t.Package.Folder,
 	})
@@ -29,7 +30,7 @@ func (f failure) searchIn(ctx context.Context, t run.Test) account.Outcome {
 			g.Ended(index, planner.Observation{})
 			continue
 		}
-		choices := maps.Clone(f.conditions)
+		choices := maps.Clone(f.conditions) // the failing run's choices other than delays
 		for _, d := range plan.Delays {
 			choices[gotest.ChoiceOf(overlay.Delay(d)).Key()] = int(d.Kind)
 		}

@@ -62,7 +62,7 @@ func TestCompanionsOfASlowSuiteAreNeighbors(t *testing.T) {
 // operation in a run of the whole suite.
 func TestDelayMovesToTheSameOperationInTheSuite(t *testing.T) {
 	var visits []shm.Visit
-	// start records that a goroutine is started by parent, and visits the given sites (lines of code).
+	// start records that a goroutine is started (woken) by parent, and visits the given sites (lines of code).
 	start := func(parent, id uint32, sites ...uint32) {
 		visits = append(visits, shm.Visit{Goroutine: id, Access: shm.Wakes, Object: uint64(parent)})
 		for i, site := range sites {
@@ -76,6 +76,7 @@ func TestDelayMovesToTheSameOperationInTheSuite(t *testing.T) {
 	start(2, 10, own)
 	start(10, 11, shared, shared)
 	start(10, 12, once, shared, shared)
+	// A Taken is a delay that has taken place in a run.
 	delay := overlay.Taken{Delay: overlay.Delay{Goroutine: 12, Point: 3, Kind: overlay.Yield}}
 	anchors := anchorsOf(overlay.Result{Visits: visits, Delays: []overlay.Taken{delay}})
 

@@ -96,6 +96,7 @@ func (s *suite) load(ctx context.Context, b *search.Build, patterns []string) ([
 	if err != nil {
 		return nil, err
 	}
+	// The toolchain must be able to build the library of package ops, which generated tests import.
 	if err := opslib.Check(b.Overlay.Toolchain); err != nil {
 		return nil, fmt.Errorf("--types %w", err)
 	}

@@ -36,7 +36,7 @@ func (s *suite) Merge(all []explain.Finding) (kept, merged []explain.Finding) {
 		return f.File != "" && slices.ContainsFunc(kept, func(k explain.Finding) bool { return k.File == f.File })
 	})
 	for _, f := range merged {
-		if f.Plain != nil {
+		if f.Plain != nil { // The finding was also written to a file as a plain Go test.
 			_ = os.Remove(f.Plain.File) // A leftover file does no harm.
 		}
 	}

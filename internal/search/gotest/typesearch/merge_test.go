@@ -44,7 +44,7 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 	}
 	first, twin := race("locked unlocked"), race("unlocked locked")
 	require.Equal(t, []string{first.Key}, keys(first, twin, race("shared unlocked")))
-	require.Len(t, keys(first, race("locked shared")), 2, "they share only the access that is correct")
+	require.Len(t, keys(first, race("locked shared")), 2, "the races share only the locked access")
 
 	// readBy returns a race between a locked access and a read in a closure of the generated test.
 	readBy := func(closure string) explain.Finding {
@@ -52,12 +52,12 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 		f.Accesses = append(f.Accesses, []records.Frame{{Function: "varied." + typetest.Prefix + "Store." + closure}})
 		return f
 	}
-	require.Len(t, keys(readBy("func1"), readBy("func1"), readBy("func2")), 2, "two methods return their maps")
+	require.Len(t, keys(readBy("func1"), readBy("func1"), readBy("func2")), 2, "each closure is its own cause")
 
 	accepted, otherLine := first, race("locked unlocked")
 	accepted.Known, accepted.Accepted = true, "it does no harm"
 	otherLine.Accesses[1][0].Line++
-	require.Len(t, keys(accepted, twin, race("shared unlocked")), 1, "they have the accepted access")
+	require.Len(t, keys(accepted, twin, race("shared unlocked")), 1, "both races have the accepted access")
 	require.Len(t, keys(first, otherLine), 1)
 	require.Len(t, keys(accepted, otherLine), 2, "another line of the function is not accepted")
 	otherMethod := race("unlocked unlocked")
@@ -66,9 +66,9 @@ func TestRacesWithOneCauseAreOneFinding(t *testing.T) {
 
 	twin.Known = true
 	require.Equal(t, []string{twin.Key}, keys(first, twin))
-	require.Len(t, keys(twin, twin), 2, "the files of a user stay")
+	require.Len(t, keys(twin, twin), 2, "a finding with an existing failure file is never merged")
 	twin.Note = "it is in a stub"
-	require.Len(t, keys(first, twin), 2, "a note hides no failure")
+	require.Len(t, keys(first, twin), 2, "a failure is not merged with a note")
 	other := race("locked shared")
 	other.Note = "it is in a stub"
 	require.Len(t, keys(twin, other), 1, "notes with one reason are listed together")

@@ -18,12 +18,16 @@ const (
 	// programs (concurrent calls of the type under test) for program.SurveySteps steps, and long calls may take 17
 	// times as many.
 	quickSteps = 25 * program.SurveySteps
-	maxSteps   = 3 * program.GeneratedBudget
-	maxSpin    = 5 * time.Second
+	// maxSteps is the limit for runs that poll or are sequential. No run begins after program.GeneratedBudget steps.
+	maxSteps = 3 * program.GeneratedBudget
+	maxSpin  = 5 * time.Second
 )
 
 // Start implements run.Harness. The seed decides whether the run uses the binary with the race detector. It is a
 // recorded choice, so a replay gets the same binary.
+//
+// o.Play selects given programs to execute instead of generated programs; its Test is empty if there are none.
+// t.Programs is set once the baseline has shown that the test generates programs.
 func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Options) (run.Result, error) {
 	switch {
 	case p.MaxSteps <= maxSteps: // Keep the limit that a replay or a control run has set.
@@ -45,13 +49,13 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 	switch {
 	// The run executes given programs, so it keeps the binary that their failure needs.
 	case o.Play.Test != "" || strings.Contains(t.Name, "/"):
-	case !t.Programs: // The baseline shows whether the constructor works.
+	case !t.Programs: // The baseline shows whether the constructor works. Specify asks for sequential calls only.
 		p.Env = append(slices.Clip(p.Env), program.Work{Seeded: true, Specify: true}.Variable())
 	case p.Seed%2 == 1:
 		p.Binary = s.WithRaceDetector(t).Package.Binary
 	}
 	r, err := s.GoTests.Start(ctx, t, p, o)
 	// Prefer a data race, which is a certain bug, to running out of steps, which may only become a note.
-	r.Exhausted = r.Exhausted && len(r.Records.Race) == 0
+	r.Exhausted = r.Exhausted && len(r.Records.Race) == 0 // Exhausted: out of steps
 	return r, err
 }

@@ -47,8 +47,8 @@ func (s *subject) write(name string) (tests []Test) {
 			left = byNovelty(left, next)
 		}
 	}
-	// Neither the type's comment, its tests nor its locking show that it is meant for concurrent use. Most failures
-	// would only be notes, so one test is enough.
+	// promise is the strength of the evidence that the type is meant for concurrent use. Below implied, neither the
+	// type's comment, its tests nor its locking show that. Most failures would only be notes, so one test is enough.
 	if len(tests) > 0 && tests[0].promise < implied {
 		return tests[:1]
 	}
@@ -79,7 +79,8 @@ func (m method) needsOtherTest() bool {
 	return m.launches || m.doubt != "" || m.isConcurrent() && m.does(varies)
 }
 
-// omits reports whether this test leaves out an operation because another test of the same type calls it.
+// omits reports whether this test leaves out an operation because another test of the same type calls it. An operation
+// with the role serving is a loop that runs in a goroutine of its own.
 func (w *writer) omits(o operation) bool {
 	if !w.isOther {
 		return o.launches

@@ -34,7 +34,7 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 		"package": {"varied.Register, varied.Drivers, ops.AnyResult(), // left out: Forget (setup)"},
 	} {
 		require.NoError(t, tests[name].Problem, name)
-		draft, err := found[0].draft(name)
+		draft, err := found[0].draft(name) // the same test in the form that is written for a user to keep
 		require.NoError(t, err)
 		for _, part := range parts {
 			require.Contains(t, strings.Join(strings.Fields(string(tests[name].Source)), " "), part)

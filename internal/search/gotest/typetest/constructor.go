@@ -32,6 +32,7 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	x := &excerpt{writer: w}
 	shared, operator := shareable(v.object.Type())
 	c.result = shared
+	// x.failed means that the test's code cannot be copied, or should not be.
 	if v.value != nil {
 		x.failed = w.rootOf(v.value) != nil || (isLiteral(v.value) || w.isAssembled(v.value)) && w.hasConstructor()
 	}
@@ -92,6 +93,7 @@ func (w *writer) hasConstructor() bool {
 func (w *writer) constructorsOf(t *types.TypeName) (found []*types.Func) {
 	for _, name := range w.types.Scope().Names() {
 		f, ok := w.types.Scope().Lookup(name).(*types.Func)
+		// w.IsOwn means that the package is in a main module, and not in a dependency.
 		if !ok || f.Signature().Results().Len() == 0 || w.isInTest(f.Pos()) || !f.Exported() && !w.IsOwn {
 			continue
 		}
@@ -149,7 +151,7 @@ func (w *writer) guessedConstructor() (constructor, error) {
 		// parameter type for which it finds no value.
 		w.inside, w.missing = w.inside || !f.Exported(), ""
 		switch c, ok := w.callOf(f, t); {
-		case ok && (w.missing == "" || w.isDraft):
+		case ok && (w.missing == "" || w.isDraft): // In a draft, the user fills in missing values.
 			return c, nil
 		case ok && lack == nil:
 			lack = fmt.Errorf("no test constructs it in a way that can be copied, and %s needs a value of %s",

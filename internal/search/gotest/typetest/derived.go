@@ -12,7 +12,8 @@ import (
 // deriveName matches the names of methods that usually derive a new value from their receiver.
 var deriveName = regexp.MustCompile(`^(With|Named|New|Child|Sub|Tagged)`)
 
-// derives reports whether an operation returns another value of its receiver's type, as With of a logger does.
+// derives reports whether an operation returns another value of its receiver's type, as With of a logger does. The role
+// anyTime means that generated programs may call the operation at any time.
 func (o operation) derives() bool {
 	results := o.signature.Results()
 	return o.role == anyTime && o.Signature().Recv() != nil && deriveName.MatchString(o.Name()) &&

@@ -20,6 +20,9 @@ type Failure struct {
 
 // Doubt returns why a failure of a generated test may be a misuse of the type under test rather than a bug, or "". Much
 // depends on t.promise, which says how strong the evidence is that the type is meant for concurrent use.
+//
+// A program makes the calls in Before, then runs each list of calls in Beside in a goroutine of its own, and then makes
+// the calls in After.
 func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	calls := t.methodsOf(t.racingCalls(f.Program, f.Accesses))
 	isConcurrent := len(f.Program.Beside) > 1
@@ -32,6 +35,7 @@ func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	allLock := hasField(t.named, isMutex) && every(calls, func(m method) bool { return m.does(locks) })
 	switch {
 	case isConcurrent && t.promise == disputed:
+		// The type's code suggests concurrent use, but its comment denies it.
 		return account.DeniedUse
 	case isConcurrent && t.promise < implied && !(allLock && (f.Kind == program.Race || waitForMutexes(f.Stuck))):
 		return account.Unpromised
@@ -39,13 +43,13 @@ func (p *Package) Doubt(t Test, f Failure) account.Reason {
 		return account.Unlocked
 	case f.Kind == program.Race:
 	case t.Type == packageName:
-		return account.Global
+		return account.Global // Package variables keep their values, so an earlier run may be the cause.
 	case slices.ContainsFunc(f.Stuck, func(g program.Goroutine) bool { return p.waitsForReader(g, t, f.Program) }):
-		return account.Unread
+		return account.Unread // The program does not receive from a channel of the type.
 	case f.Kind == program.Leak && every(f.Stuck, func(g program.Goroutine) bool {
 		return strings.Contains(g.Creator, "."+t.Name+".")
 	}):
-		return account.OurLeak
+		return account.OurLeak // The test itself has started the goroutines that are left.
 	case f.Kind == program.Hang && t.countUnreleased(f.Program) > 1:
 		return account.Unreleased
 	}
@@ -90,6 +94,7 @@ func (t Test) mayBeMisuse(racing []method, accesses []Access) bool {
 	if t.promise == stated || every(racing, method.isConstructor) {
 		return false
 	}
+	// A method guards if it uses a lock, an atomic variable or the like, and joins if it waits for a WaitGroup.
 	return !slices.ContainsFunc(racing, func(m method) bool { return m.does(guards | joins) }) ||
 		t.Type == packageName && every(accesses, func(a Access) bool { return a.protection == unprotected })
 }

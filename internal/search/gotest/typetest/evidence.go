@@ -101,7 +101,7 @@ func (s *subject) promise() promise {
 	var concurrent, guarded, synchronized int
 	doc, isTested := s.docOf(s.object), false
 	methods := slices.DeleteFunc(slices.Clone(s.methods), func(m method) bool {
-		return !m.isConcurrent() || m.doubt == account.Setter
+		return !m.isConcurrent() || m.doubt == account.Setter // A Setter may be meant only for setup.
 	})
 	state := fields{}
 	for _, m := range methods {
@@ -112,7 +112,7 @@ func (s *subject) promise() promise {
 			concurrent++
 		}
 		isTested = isTested || m.isTestedConcurrently() && m.does(synchronizes)
-		if m.does(guards) {
+		if m.does(guards) { // It uses a lock or an atomic variable.
 			guarded++
 		}
 		if m.does(synchronizes) {

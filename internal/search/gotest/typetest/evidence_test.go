@@ -35,11 +35,13 @@ func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 	}
 	require.False(t, tests["Refresher"].ComparesResults)
 
-	// Doubt returns why a race may be a misuse of the type. Such a race is only a note, and no failure.
+	// Doubt returns why a race may be a misuse of the type. Such a race is only a note, and no failure. The reason
+	// Setter means that a method may be meant for setup only, and Restricted that its comment forbids some calls. In
+	// the text of a race, ";" separates the calls of different goroutines.
 	library := tests["Library"]
 	require.Empty(t, p.Doubt(library, race(t, "Lend;Total")))
 	require.Contains(t, string(library.Source), "Library).CountLocked")
-	require.Empty(t, p.Doubt(library, race(t, "Lend;CountLocked")), "a name makes no note")
+	require.Empty(t, p.Doubt(library, race(t, "Lend;CountLocked")), "the suffix Locked alone raises no doubt")
 	require.Equal(t, []string{"ReturnLocked (its caller locks)"}, library.LeftOut)
 	require.Equal(t, account.Setter, p.Doubt(library, race(t, "Lend;SetPaused")))
 	require.Equal(t, account.Restricted, p.Doubt(library, race(t, "Lend;Sort")))
@@ -47,7 +49,7 @@ func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 	// A stored test without its EDIT comments stands for a test that was generated before the type documented the
 	// restriction.
 	earlier := bytes.ReplaceAll(library.Source, []byte("EDIT"), nil)
-	require.Empty(t, p.Doubt(p.Stored(library.Name, earlier), race(t, "Lend;Sort")), "the comment is newer")
+	require.Empty(t, p.Doubt(p.Stored(library.Name, earlier), race(t, "Lend;Sort")), "a later comment is ignored")
 }
 
 func TestMissingValuesAreNamedAndMarked(t *testing.T) {

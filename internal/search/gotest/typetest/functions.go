@@ -31,6 +31,8 @@ func packageSubject(p *Package, u *usage) *subject {
 		}
 	}
 	for _, m := range all {
+		// A function's role says when a generated test may call it: never if it ends the process (fatal), and only
+		// during the setup if it is configuring.
 		switch {
 		case m.isConstructor() && len(m.assigns) > 0 && !restricts(m.doc):
 		case !isLocking(m) && !m.uses.meets(state):
@@ -43,6 +45,7 @@ func packageSubject(p *Package, u *usage) *subject {
 		case restricts(m.doc):
 			m.doubt = account.Restricted
 		}
+		// The package-level variables that a function uses and assigns take the place of a method's fields.
 		m.touches, m.writes = m.uses, m.assigns
 		s.methods = append(s.methods, m)
 	}

@@ -21,7 +21,7 @@ func TestGeneratedTestsFollowThePackagesOwnTests(t *testing.T) {
 	for _, test := range tests {
 		names = append(names, strings.TrimPrefix(test.Name, Prefix))
 	}
-	require.Equal(t, []string{"Buffer", "Cursor", "Queue", "Slot"}, names, "Plain promises no concurrent use")
+	require.Equal(t, []string{"Buffer", "Cursor", "Queue", "Slot"}, names, "the type Plain is not for concurrent use")
 	buffer, cursor, queue := tests[0], tests[1], tests[2]
 	require.NoError(t, queue.Problem)
 	source := strings.Join(strings.Fields(string(queue.Source)), " ")
@@ -36,7 +36,7 @@ func TestGeneratedTestsFollowThePackagesOwnTests(t *testing.T) {
 	} {
 		require.Contains(t, source, part)
 	}
-	require.NotContains(t, source, `ops.Beside("Plan"`, "a test calls it beside Push")
+	require.NotContains(t, source, `ops.Beside("Plan"`, "an existing test already calls Plan and Push concurrently")
 	require.Equal(t, []string{"SetLabel (setup)", "Sort (its comment restricts it)"}, queue.LeftOut)
 	_, err = found[0].Check(queue.WithAnyResult())
 	require.NoError(t, err)

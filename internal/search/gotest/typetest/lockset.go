@@ -59,7 +59,7 @@ func (p *Package) addAccesses(l *lockset, function *types.Func, outer protection
 		if !weaken(l.visited, f, outer) {
 			continue
 		}
-		direct := p.directEffects(f)
+		direct := p.directEffects(f) // what f does itself, without its callees
 		heldAt := func(n ast.Node) protection {
 			if !direct.does(locks) {
 				return outer

@@ -35,10 +35,10 @@ const (
 // use.
 type method struct {
 	*types.Func
-	effects
-	doc    string
-	tested []testCall // its calls in the package's own tests
-	role   role
+	effects // what its code may do: m.does(guards) for locks and atomics, signals for channels and WaitGroups
+	doc     string
+	tested  []testCall // its calls in the package's own tests
+	role    role
 	// doubt says why concurrent calls may not be allowed, although programs make them. It is empty if concurrent calls
 	// are allowed.
 	doubt      account.Reason
@@ -64,6 +64,7 @@ func (m method) isHandler() bool {
 		parameters.At(1).Type().String() == "*net/http.Request"
 }
 
+// isFatal reports whether a method has a name such as Fatal, and may panic or end the process.
 func (m method) isFatal() bool { return fatalName.MatchString(m.Name()) && m.does(escapes) }
 
 // isObserver reports whether a method takes no argument and changes nothing, like a method that returns a size.
@@ -114,13 +115,14 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 			methods = append(methods, m)
 		}
 	}
-	undone := fields{}
+	undone := fields{} // the fields that a method changes, and then changes back
 	for _, m := range methods {
 		maps.Copy(undone, m.undone)
 	}
 	for i, m := range methods {
 		methods[i].role = s.roleOf(m, methods)
-		// A result that depends on a field which some method changes only temporarily varies with the schedule.
+		// A result that depends on a field which some method changes only temporarily varies with the schedule. m.tests
+		// are the fields that m checks to return early, and m.touches all the fields that it uses.
 		if m.Signature().Results().Len() > 0 && m.tests.meets(undone) || m.isObserver() && m.touches.meets(undone) {
 			methods[i].actions |= varies
 		}

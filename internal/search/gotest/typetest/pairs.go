@@ -34,6 +34,7 @@ func (p *Package) pairsOf(methods []method) (pairs []pair) {
 	for _, a := range methods {
 		partners := 0
 		for _, b := range methods {
+			// The role anyTime allows any number of calls, so such a method can also be paired with itself.
 			if partners < maxPartners && (a.Func != b.Func || a.role == anyTime) &&
 				p.locksetOf(a.Func).lacksLock(p.locksetOf(b.Func)) && add(a, b, suspectRank) {
 				partners++
@@ -58,6 +59,8 @@ func weightOf(t Test, pairs []pair) int {
 	const maxOperations = 8
 	weight := min(len(t.methods), maxOperations)
 	switch {
+	// promise rates the evidence that the type is meant for concurrent use. It is implied if at least half of the
+	// methods that use mutable state synchronize.
 	case t.promise < implied && !hasField(t.named, isMutex):
 		return 1
 	case len(pairs) > 0 && pairs[0].rank == suspectRank:
@@ -69,6 +72,7 @@ func weightOf(t Test, pairs []pair) int {
 // rankOf rates how likely concurrent calls of two methods are to show a bug, from 0 (not worth a pair) to 4. A method
 // that closes the object ranks highest, then a reader with a writer of the same variable, then two writers.
 func rankOf(a, b method) int {
+	// writes has the fields that a method changes, and touches the fields that it uses at all.
 	conflicts := a.writes.meets(b.touches) || b.writes.meets(a.touches)
 	switch {
 	case a.isClosing() || b.isClosing():
@@ -97,7 +101,7 @@ func (w *writer) aims(pairs []pair) (settings []string) {
 		for ; len(pairs) > 0 && pairs[0].a == first.a; pairs = pairs[1:] {
 			names = append(names, strconv.Quote(pairs[0].b))
 		}
-		settings = append(settings, w.ops("Beside", names...))
+		settings = append(settings, w.ops("Beside", names...)) // ops.Beside calls these methods concurrently
 	}
 	return settings
 }

@@ -76,10 +76,12 @@ func TestGeneratedValuesAndArgumentsReachMoreOfATypesCode(t *testing.T) {
 			"go value.KeepAlive()",
 		},
 	})
+	// A test's weight is its share of the search time.
 	require.Equal(t, []int{2, 16}, []int{tests["Log"].Weight, tests["Table"].Weight})
 	read, write := Access{function: "reach.TestTypes_Table.func1"}, Access{function: "reach.(*Table).Put"}
 	require.Equal(t, account.Aliased, p.Doubt(tests["Table"], race(t, "Raw;Put", read, write)))
-	require.Empty(t, p.Doubt(tests["Table"], race(t, "Raw;Put", write, write)), "the comment is about another race")
+	require.Empty(t, p.Doubt(tests["Table"], race(t, "Raw;Put", write, write)),
+		"the comment of Raw does not excuse a race between two calls of Put")
 	require.Equal(t, []bool{false, true}, []bool{tests["Table"].NeverCloses, tests["Session"].NeverCloses})
 	bus := tests["Bus"]
 	require.Empty(t, p.Doubt(bus, race(t, "Send;Send")), "both calls lock")

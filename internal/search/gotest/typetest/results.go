@@ -35,7 +35,7 @@ var signalName = regexp.MustCompile(`Done|Close|Stop|Ready|Wait|Shutdown`)
 // returns, as a subscriber would.
 func (m method) isDrained() bool {
 	results := m.Signature().Results()
-	if results.Len() == 0 || m.role != anyTime {
+	if results.Len() == 0 || m.role != anyTime { // Only a method that may be called at any time is drained.
 		return false
 	}
 	channel, ok := results.At(0).Type().Underlying().(*types.Chan)

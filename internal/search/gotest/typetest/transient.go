@@ -117,7 +117,7 @@ func (p *Package) testedIn(f *ast.FuncDecl) fields {
 				note(n.Cond)
 			}
 		case *ast.SendStmt:
-			if channelAction(n, stack)&blocks == 0 {
+			if channelAction(n, stack)&blocks == 0 { // the send cannot block
 				note(n.Chan)
 			}
 		}

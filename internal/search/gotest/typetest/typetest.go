@@ -111,6 +111,8 @@ func (p *Package) Stored(name string, source []byte) Test {
 			test = now
 		}
 	}
+	// The levels of evidence include implied (most methods synchronize) and, above it, stated (by a comment or by
+	// tests). A remark is the comment by which a generated source states a doubt.
 	if test.promise < implied && !bytes.Contains(source, []byte(unpromisedRemark)) {
 		test.promise = implied
 	}
@@ -154,6 +156,7 @@ func Write(folder, name string) (d Draft, _ error) {
 	if p.Problem != nil {
 		return d, fmt.Errorf("%s: %w", pattern, p.Problem)
 	}
+	// IsOwn says that the package belongs to the user's own module.
 	if !p.IsOwn && strings.Contains("/"+p.Path+"/", "/internal/") {
 		return d, fmt.Errorf("package %s is internal to another module: no test of yours can use it", p.Path)
 	}

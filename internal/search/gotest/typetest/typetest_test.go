@@ -82,7 +82,7 @@ func TestPoolOperations(t *testing.T) {
 }
 `, string(draft.Source))
 	require.Equal(t, "pool_ops_test.go", filepath.Base(draft.Path))
-	require.False(t, draft.CanImport)
+	require.False(t, draft.CanImport) // the module does not require windtunnel
 
 	draft, err = Write(folder, "example.com/pool.Cache")
 	require.NoError(t, err)

@@ -49,7 +49,8 @@ func (v *values) callable(all []operation, test *Test) []operation {
 	}
 }
 
-// exclusion returns why programs may not call an operation, or "".
+// exclusion returns why programs may not call an operation, or "". An operation's role says whether and when a test
+// calls it. For example, the role serving starts it in a goroutine of its own, before the other calls.
 func (o operation) exclusion() string {
 	switch {
 	case o.role == forbidden:
@@ -137,7 +138,7 @@ func (v *values) bodies(arguments []ast.Expr) (bodies []string) {
 		}
 	}
 	slices.SortStableFunc(bodies, func(a, b string) int { return cmp.Compare(counts[b], counts[a]) })
-	return bodies[:min(len(bodies), program.Choices)]
+	return bodies[:min(len(bodies), program.Choices)] // program.Choices is the number of values for each argument
 }
 
 // provide reports whether generated programs can get arguments of a type. It adds a call of ops.Arg to v.settings if
@@ -172,7 +173,7 @@ func (v *values) provide(t types.Type, all []operation) bool {
 	bodies := v.bodies(arguments)
 	if len(bodies) == 0 {
 		guess := v.argument(t)
-		if guess == "nil" && !v.isDraft {
+		if guess == "nil" && !v.isDraft { // a draft is a test that the user completes by hand
 			return isReturned(t, all)
 		}
 		bodies = []string{"{ return " + guess + " }"}

@@ -103,7 +103,9 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 	return test
 }
 
-// remarks returns the "EDIT:" comments of a generated test, which ask the user to check its doubtful guesses.
+// remarks returns the "EDIT:" comments of a generated test, which ask the user to check its doubtful guesses. promise
+// is the strength of the evidence that the type is meant for concurrent use, and a method's doubt says why concurrent
+// calls of it may not be allowed.
 func (t Test) remarks() (lines string) {
 	if t.promise > noPromise && t.promise < implied {
 		lines = unpromisedRemark
@@ -282,10 +284,12 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 		if o.isOfHandle {
 			test.handles = append(test.handles, namedOf(o.receiver).Obj())
 		}
+		// Results are not comparable if a method synchronizes with several parts in turn (sweeps), depends on the
+		// scheduler by design (varies), or returns a channel that the test drains.
 		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o) &&
 			!o.showsClock() && !o.isDrained()
 	}
-	if test.MayPoll || w.does(measures) {
+	if test.MayPoll || w.does(measures) { // measures: a method reads the clock, or compares times
 		lines = append(lines, w.ops("First", w.qualified("time", "Sleep")))
 	}
 	lines = append(lines, values.settings...)

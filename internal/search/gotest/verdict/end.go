@@ -30,7 +30,7 @@ func (j judge) end() *explore.Failure {
 			f.Message += "; it runs at " + running[0].position
 		}
 		return f
-	case j.run.Exhausted:
+	case j.run.Exhausted: // the test has used up its steps
 		return j.stacks(OutOfSteps, "the test does not end; its goroutines:", j.log.Dump)
 	// Show the goroutines: the output of a cluster's test ends only with a dump of CPU registers.
 	case j.run.TimedOut && j.run.Stuck != "":

@@ -86,6 +86,8 @@ func TestAStoredFailureFollowsItsLineAmongEqualLines(t *testing.T) {
 		released := file // a file as released versions wrote it, without Places
 		file.Config = settings.Config{Places: evidence.Places(p.Module, before)}.AddTo(nil)
 		after := write(t)
+		// StoredIn finds the file's failure in the present code. Is compares another failure with it strictly, and
+		// MayBe leniently.
 		stored, moved := StoredIn(p, file, false), CauseOf(fileOf(after, accepted))
 		require.True(t, stored.Is(moved))
 		require.Equal(t, slices.Equal(accepted, other), stored.MayBe(CauseOf(fileOf(after, other)), nil))

@@ -26,7 +26,7 @@ func programForm(p gotest.Package, f *explore.Failure) string {
 	switch symptomIn(f.Key) {
 	case CallPanics:
 		for _, text := range matches(panicText, f.Message) {
-			parts = append(parts, p.Vocabulary.Form(text))
+			parts = append(parts, p.Vocabulary.Form(text)) // the text without its variable parts
 		}
 	case CallsLeak:
 		parts = matches(leftName, f.Message)
@@ -50,8 +50,8 @@ func OperationsOf(f *explore.Failure) (names Operations) {
 	if line == nil || f.Invariant || position.MatchString(f.Key) {
 		return nil
 	}
-	p, _ := program.Parse(line[1]) // A text that does not parse has no calls.
-	for _, call := range slices.Concat(p.Beside...) {
+	p, _ := program.Parse(line[1])                    // A text that does not parse has no calls.
+	for _, call := range slices.Concat(p.Beside...) { // Beside has the concurrent calls of each goroutine
 		names = append(names, call.Operation)
 	}
 	slices.Sort(names)

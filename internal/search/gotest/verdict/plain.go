@@ -45,6 +45,8 @@ const LeftMarker = "windtunnel: goroutines after the test:\n"
 // Shows reports whether the run has the same failure as cause, which a simulated run has found. It compares as much of
 // the Identity as the output shows. simulated is the output of that simulated run, or nil.
 func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []byte) bool {
+	// The judge parses output into failures. decidingText is the part of a message that distinguishes failures with the
+	// same key.
 	j, output := judge{pkg: p}, gotest.WithoutColors(r.Output)
 	// Real time and real random numbers may change what a message lists, so only its beginning is compared.
 	want := IdentityOf(p, cause).WithoutPhrases()

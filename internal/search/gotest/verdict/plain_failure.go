@@ -125,6 +125,7 @@ func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 		return s.explainsMapCrash(f)
 	case stored == Leak && symptom == Leak: // goleak has its own message.
 		return s.Key == f.Key
+	// LostSlot: a goroutine has kept a slot of a buffered channel. The output shows only a failed check.
 	case stored == LostSlot && symptom == "":
 		now = *AsLostSlot(f)
 	case stored == Exits && symptom == Exits: // An exit prints no line.

@@ -55,6 +55,8 @@ func (s Stored) Is(f *explore.Failure) bool {
 }
 
 // agrees compares the stored failure with another failure, as far as the file has stored the parts of its identity.
+// These are the words at the beginning of the message (Form), the words of the whole message (Phrases), and the lines
+// at which goroutines wait (Waits).
 func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity, f *explore.Failure) bool {
 	stored, now := identify(s.pkg, s.Failure), identify(s.pkg, f)
 	if s.Guessed || strings.HasSuffix(s.Message, " other places") { // Released versions have listed only ten places.

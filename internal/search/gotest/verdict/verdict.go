@@ -143,6 +143,7 @@ func (j judge) describe(v *Verdict) {
 	v.previousKeys = append(v.previousKeys, j.wrapperKeys()...)
 	released := j
 	released.released = true
+	// end returns the failure of a process that has had a data race, has hung or has crashed, and otherwise nil.
 	if end := released.end(); end != nil {
 		v.previousKeys = append(v.previousKeys, end.Key)
 	}

@@ -40,7 +40,7 @@ type groupTest struct {
 // check makes one run of the test of the groups.
 func check(test *testing.T, spec journey.Spec, groups []journey.Group) {
 	c, mode := newCluster(test, spec.Settings), servicecheck.Concurrent
-	if groups[0].Retries() {
+	if groups[0].Retries() { // the group repeats one step under faults
 		mode = servicecheck.Retried
 	}
 	t := &groupTest{test: test, spec: spec, groups: groups, how: mode.How}
@@ -70,7 +70,7 @@ func (t *groupTest) scriptOf(g journey.Group) journey.Script {
 
 func (t *groupTest) selectGroup(g journey.Group) {
 	t.group, t.script, t.Requests = g, t.scriptOf(g), nil
-	t.AreCopies = g.AreCopies() && t.spec.Settings.Instances == 1
+	t.AreCopies = g.AreCopies() && t.spec.Settings.Instances == 1 // the requests are interchangeable
 	for i, step := range t.script.Steps {
 		t.Requests = append(t.Requests, servicecheck.Request{Name: step.String(), Send: func() equivalence.Response {
 			if !g.Retries() && (ordering == journey.Unordered || ordering == journey.OneOrder) {
@@ -93,7 +93,9 @@ func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Servi
 	if p.Number > 0 { // A repetition of an order gets other ports, because ports differ between real runs, too.
 		t.Host.Do(control.Request{Action: control.ShiftPorts, Number: p.Number})
 	}
-	if p.Control == oneInstance { // Repetitions use another instance, so that a stored host name counts as random.
+	// P.Control names the control run that is being made, if any. Its repetitions use another instance, so that a
+	// stored host name counts as random.
+	if p.Control == oneInstance {
 		only = 1 + min(p.Number, 1)
 	}
 	t.service = startService(t.test, c, t.spec, only)
@@ -156,7 +158,7 @@ func (t *groupTest) sendLaterReads(state *equivalence.State) {
 	}}
 	for _, step := range t.script.Reads {
 		if request, err := t.user.clone().Fill(step); err == nil { // Skip a read that needs a later step's value.
-			t.Aside(func() {
+			t.Aside(func() { // Aside sends requests that are not judged
 				response := t.user.sendInGroup(step, request, t.service.routes[0])
 				row := equivalence.Row{Values: []equivalence.Value{{Text: step.ID}, {Text: response.Text}}}
 				table.Rows = append(table.Rows, row)

@@ -28,6 +28,8 @@ type groupRunner struct {
 
 // runGroups runs as many groups and orders as the host asks for.
 func (t *groupTest) runGroups() {
+	// The serial runs are made in this cluster with restored data (Restored), or in new clusters whose results the
+	// whole search shares (Shared).
 	r := groupRunner{groupTest: t, place: servicecheck.Restored}
 	if ordering == journey.ManyOrders {
 		r.place = servicecheck.Shared
@@ -61,6 +63,7 @@ func (r *groupRunner) runCluster() error {
 	}
 	common := r.Data.Save(first.Before)
 	r.Saved, r.started = common, first.Started
+	// Absent in the host's reply means that there is no further group, or below, no further order.
 	for ; !r.Host.Do(control.Request{Action: control.BeginGroup, Number: r.number}).Absent; r.number++ {
 		r.selectGroup(r.groups[r.number])
 		if err := r.prepareGroup(common); err != nil {
@@ -76,6 +79,7 @@ func (r *groupRunner) runCluster() error {
 
 // prepareGroup sends the steps that turn the data common to all groups into the current group's data, and saves it.
 func (r *groupRunner) prepareGroup(common *dbstate.Saved) error {
+	// A group's prelude is the steps that prepare its data. r.needs has the prelude that was sent last.
 	if slices.Equal(r.needs, r.group.Prelude()) {
 		return nil
 	}
@@ -157,6 +161,7 @@ func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
 		return control.Judgement{}, err
 	}
 	j, _ := r.judgementOf(v)
+	// Random lists what was not compared, because the serial runs differ in it.
 	j.Random = slices.DeleteFunc(r.serial.ReportUncompared(), func(place string) bool {
 		return place == equivalence.ResponsePlace && !r.spec.Settings.Responses
 	})

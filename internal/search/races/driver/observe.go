@@ -45,6 +45,7 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 			writer = &step
 			// Repeat a GET that has changed nothing, to see whether it can be sent again.
 		} else if step.OnlyShows() && !newCookie {
+			// Again marks the end of such a repetition.
 			mark(journey.Mark{Again: true, Failed: s.take(u, step) != nil})
 		}
 	})
@@ -57,6 +58,8 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	if writer != nil && spec.Settings.Instances == 1 {
 		s.probeOverlap(u, *writer)
 	}
+	// Report a pattern of ignored tables or columns that matches nothing. Its record makes the run neither pass nor
+	// fail.
 	if data := dbstate.NewReader(&dbstate.Host{T: t}); len(s.SQL.Ignored) > 0 {
 		data.Begin(s.Service, false)
 		records.Unjudged.Send(j.Steps[0].ID, data.Unmatched())

@@ -29,7 +29,7 @@ func (t *groupTest) probe() {
 			p.NeedsFirst = !t.canPrepare(candidate, false) && saved.Restore() == nil && t.canPrepare(candidate, true)
 		default:
 			p.Accepted = t.countAccepted(candidate)
-			_, fits := candidate.Fit(p.Accepted)
+			_, fits := candidate.Fit(p.Accepted) // whether the accepted variants make the candidate a group
 			decided[candidate.Name()] = fits || p.Accepted == candidate.Variant.Tries
 		}
 		text, _ := json.Marshal(p) // Encoding plain values cannot fail.

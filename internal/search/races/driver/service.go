@@ -80,6 +80,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 		}
 		s.routes = append(s.routes, address+":"+ip)
 	}
+	// Quiet is how long the data must stay unchanged before it is read. Disturbed has the nodes that may crash.
 	s.Quiet, s.Disturbed = settings.Quiet, dbstate.SurvivingCrashes(nodes, s.Redis)
 	if spec.HasSQLite() && s.Disturbed == nil { // SQLite cannot crash by itself.
 		s.Disturbed = nodes
@@ -138,6 +139,7 @@ func (s *service) startServers(c *cluster.Cluster, spec journey.Spec) (nodes []s
 			s.Redis = append(s.Redis, dbstate.Server{Node: server.Node, Args: server.Args, Ignored: keys})
 			continue
 		}
+		// SkipDraws discards a random number, so that stored failures replay with the values that they had.
 		servicecheck.SkipDraws(1)
 		database := strings.TrimSuffix(strings.SplitN(address, "/", 4)[3], "?sslmode=disable")
 		s.SQL = dbstate.Server{Node: server.Node, Kind: server.Kind, Database: database, Ignored: tables}

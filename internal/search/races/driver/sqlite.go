@@ -59,6 +59,7 @@ func (w *sqliteWatch) mark() string {
 	for _, t := range content.Tables {
 		fmt.Fprintln(&sums, t.Name, t.Count, t.Checksum)
 	}
+	// w.Writes counts the observed statements that may write.
 	w.isUnseen = w.sums != "" && sums.String() != w.sums && content.Usage.Writes == w.Writes
 	w.Usage, w.sums, w.unreadable = content.Usage, sums.String(), err
 	return w.sums
@@ -111,7 +112,7 @@ func pathForFlag(name, compared string) string {
 // problem returns why the compared file cannot be used, or "". compared is empty if the user has named no file.
 func (u sqliteUse) problem(compared string) string {
 	others := u.others(compared)
-	for _, name := range u.Others {
+	for _, name := range u.Others { // the service's other databases; "" is one in memory
 		if name != "" && !slices.Contains(others, pathForFlag(name, compared)) {
 			others = append(others, pathForFlag(name, compared))
 		}

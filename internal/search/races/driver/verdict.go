@@ -15,7 +15,8 @@ import (
 )
 
 // judgementOf decides what the comparison of a run with the serial orders means for the group. found describes the
-// finding, if the judgement has a key.
+// finding, if the judgement has a key; its Rank is the kind of the finding. v.Granted names a credential that more
+// requests got than in any serial order, and v.Disclosed names a secret that two responses contain.
 func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, found journey.Verdict) {
 	j.Unjudged, found.Rank = whyUnjudged(v), journey.Unranked
 	switch {
@@ -175,7 +176,7 @@ func whyUnjudged(v equivalence.Verdict) string {
 	case equivalence.Undecidable:
 		return "too many rows differ in nothing but new IDs and tokens"
 	default:
-		return servicecheck.Doubt(v)
+		return servicecheck.Doubt(v) // why a run that equals a serial order is still no pass, or ""
 	}
 }
 

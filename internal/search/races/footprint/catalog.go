@@ -10,7 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Effect is what a statement may do. Its Footprint says how it touches each table.
+// Effect is what a statement may do. Its Footprint says how it touches each table. A Footprint may also have three
+// pseudo-tables: everything stands for all tables, unlisted for the tables that the catalog lacks, and server for
+// advisory locks and other state that no transaction guards.
 type Effect struct {
 	Footprint
 	Verb  string // the statement's first word, in lower case
@@ -131,7 +133,7 @@ var (
 
 // Of returns the effect of an SQL statement.
 func (c Catalog) Of(s *dbwire.Statement) Effect {
-	text := strings.Trim(strings.Join(s.Names, " "), "; ")
+	text := strings.Trim(strings.Join(s.Names, " "), "; ") // Names has all tokens except constants.
 	w := wordsOf(text)
 	if len(w) == 0 {
 		return Effect{}

@@ -26,7 +26,8 @@ func (c Catalog) defines(table string, use control.Use, word string) bool {
 	return slices.ContainsFunc(c[table], func(d definition) bool { return d.use == use && d.source.has(word) })
 }
 
-// isPlain reports whether a change of a column affects nothing else.
+// isPlain reports whether a change of a column affects nothing else. In a table with IsCoupled, an update may change
+// columns that it does not name.
 func (c Catalog) isPlain(table, name string) bool {
 	return c.defines(table, control.HasColumns, name) && !c.defines(table, control.HasKey, name) &&
 		!slices.ContainsFunc(c[table], func(d definition) bool { return d.use == control.IsCoupled })
@@ -143,7 +144,7 @@ func (x *expansion) addReadColumns(t tokens, w words) {
 		}
 	}
 	whole := tables
-	if w[0] == "select" && !x.isIndirect {
+	if w[0] == "select" && !x.isIndirect { // isIndirect: a view, a function or a policy is involved
 		whole = x.catalog.wholeTables(t, tables)
 	}
 	for _, table := range tables {
@@ -164,7 +165,7 @@ func (x *expansion) addReadColumns(t tokens, w words) {
 func (x *expansion) addPlainUpdate(w words, table string, columns words) {
 	x.addName(table, revises)
 	for _, name := range append(columns, anyColumn) {
-		x.Footprint[column(table, name)] |= Publish
+		x.Footprint[column(table, name)] |= Publish // Publish: the statement makes a change visible
 	}
 	x.addSource(w[1:], shares)
 }

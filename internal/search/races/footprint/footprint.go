@@ -96,7 +96,7 @@ func (f Footprint) Changes(other Footprint) bool {
 // MayWaitFor reports whether a statement may be blocked by a session whose transaction has some locks.
 func (f Footprint) MayWaitFor(locks Footprint) bool { return f[server] != 0 || f.Conflicts(locks) }
 
-// String lists the tables.
+// String lists the tables, without columns and without the pseudo-tables for SQLite's locks (file and readers).
 func (f Footprint) String() string {
 	return strings.Join(slices.DeleteFunc(slices.Sorted(maps.Keys(f)), func(name string) bool {
 		return isColumn(name) || name == file || name == readers

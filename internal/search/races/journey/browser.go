@@ -21,7 +21,8 @@ func (s Step) InSecondBrowser() bool { return strings.HasSuffix(s.ID, browserSuf
 // second browser sends first, to prepare its session.
 func (g Group) HasTwoBrowsers() bool { return len(g.Login) > 0 }
 
-// IsTwinOf reports whether the group sends the first two requests of another group from two browsers.
+// IsTwinOf reports whether the group sends the first two requests of another group from two browsers. A group that
+// repeats a single step under faults (Retries) has no twin.
 func (g Group) IsTwinOf(other Group) bool {
 	return !other.Retries() &&
 		slices.Equal(g.Steps, []string{other.Steps[0], strings.TrimSuffix(other.Steps[1], freshSuffix) + browserSuffix})
@@ -119,7 +120,8 @@ func (s Step) mayLogIn() bool {
 }
 
 // twinOf returns a group with its second request from a second browser. It has no Login if that request needs no
-// cookie.
+// cookie. A step's footprint says what it reads and writes, and whose values it uses. An opaque step writes although no
+// statement shows it.
 func (p Plan) twinOf(g Group, d depth) Group {
 	j, all := p.journey, p.footprints
 	j.After = nil

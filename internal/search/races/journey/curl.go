@@ -33,7 +33,7 @@ func (s Script) Curl(title string, v Verdict) string {
 		fmt.Fprintln(w, `[ -n "$CHECK" ] || result="$round rounds were sent; the responses cannot show this race"`)
 	}
 	fmt.Fprintln(w, `echo "$result"`)
-	if len(v.AllPlaces) > 0 {
+	if len(v.AllPlaces) > 0 { // the tables and columns that differ from some serial order
 		fmt.Fprintln(w, "echo", textfmt.ShellQuote("now look at "+strings.Join(v.AllPlaces, ", ")))
 	}
 	head := fmt.Sprintf(curlHead, title, textfmt.ShellQuote(origin.FindString(s.Steps[0].Request.URL))) + curlFunctions
@@ -327,8 +327,8 @@ func (w *curlWriter) extract(p load.Provide) load.Value {
 	return load.Value{Name: p.Name, Value: w.token(v)}
 }
 
-// decoders has the arguments of perl for each load.Provide.Decode. Of the named entities of HTML, it knows those that
-// template engines write.
+// decoders has the arguments of perl for each load.Provide.Decode. Of the named entities of HTML, it knows the entities
+// that template engines write.
 var decoders = map[string]string{
 	"url": `-0777 -pe 's/%([0-9a-f]{2})/chr hex $1/gie'`,
 	"html": `-CS -0777 -pe '%n = qw(amp 38 lt 60 gt 62 quot 34 apos 39); ` +

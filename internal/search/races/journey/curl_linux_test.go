@@ -30,7 +30,7 @@ func TestCurlDecodesProvidedValues(t *testing.T) {
 		"é+/&lt;": {Pattern: `value="(.*)"`, Decode: "html"},
 	} {
 		var w curlWriter
-		w.extract(p)
+		w.extract(p) // writes shell commands that put the value into the variable v1_
 		shell := exec.CommandContext(t.Context(), "sh", "-ec", w.String()+`printf %s "$v1_"`)
 		shell.Dir = folder
 		got, err := shell.Output()

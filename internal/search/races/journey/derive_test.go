@@ -66,9 +66,12 @@ func TestAStepThatCountsRowsIsRepeatedUntilOneBelowItsLimit(t *testing.T) {
 	all := journeysOf(t, step("add", "/add?owner=ann&name=p1"))
 	counting := sent("SELECT count(*) FROM p WHERE owner = 'ann'", "INSERT INTO p (owner, name) VALUES ('ann', 'p1')")
 	d := all[0].Plan([]Effect{counting}, Settings{Copies: 2}, everything).Derivations[0]
+	// A gap is something that is not checked, and its remedy says how to check it.
 	require.Contains(t, d.Gaps["add,add:limit"].Remedy, "room for only one more")
 	varied := d.Candidates[len(d.Candidates)-1]
 	for _, accepted := range []int{0, 1, maxCounted} {
+		// Fit turns a candidate into a group, given how many repetitions the service has accepted. maxCounted is the
+		// most that are tried for a step that counts rows, so no limit was found then.
 		_, fits := varied.Fit(accepted)
 		require.False(t, fits, accepted)
 	}
@@ -99,7 +102,7 @@ func TestOnlyReadsThatMayBeCachedAreSentAfterAGroup(t *testing.T) {
 	j := journeysOf(t, step("set", "/set"), get("plain"), get("cached"), get("set/1"), get("health"))[0]
 	effects := []Effect{effect("UPDATE x"), effect("SELECT x"), effect("SELECT x"), {}, {}}
 	for i, reads := range []int{1, 0, 0, 0} {
-		effects[1+i].NoteRepetition(reads)
+		effects[1+i].NoteRepetition(reads) // the number of reads that the step makes when it is sent again
 	}
 	reads := []string{"cached", "set-1"}
 	require.Equal(t, []Group{
@@ -135,6 +138,7 @@ func TestALimitThatRepetitionsDoNotReachIsReportedAsNotChecked(t *testing.T) {
 	d := journeysOf(t, step("take", "/take"))[0].
 		Plan([]Effect{withdrawal}, Settings{Copies: 2}, everything).Derivations[0]
 	unreached := []Gap{{"take,take", `"take" near a limit`, approachLimit}}
+	// maxUncounted is the most repetitions that are tried for a step that does not count rows.
 	for accepted, want := range map[int][]Gap{0: unreached, 1: nil, 4: nil, maxUncounted: unreached} {
 		groups, gaps := d.Resolve([]Probe{{Candidate: d.Candidates[0], Accepted: accepted}})
 		require.Equal(t, want, gaps, accepted)

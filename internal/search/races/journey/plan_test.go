@@ -81,14 +81,14 @@ func TestPlan(t *testing.T) {
 		"a reader is left out": {
 			steps: withGet, effects: []Effect{effect("UPDATE x"), effect("SELECT x")}, want: "a,a",
 		},
-		"a reader counts with its response": {
+		"a reader is included if responses are compared": {
 			steps: withGet, effects: []Effect{effect("UPDATE x"), effect("SELECT x")},
 			settings: Settings{Responses: true, Idempotent: []string{"a"}}, want: "a:retry a,a a,b",
 		},
 		"a function may write anything": {
 			steps: abcd[:2], effects: []Effect{{Wrote: true}, effect("UPDATE x")}, want: "b,b a,a a,b",
 		},
-		"the last login is no write": {
+		"an update that every step makes does not count as a write": {
 			steps: abcd,
 			effects: []Effect{
 				effect("UPDATE u", "UPDATE x"), effect("UPDATE u"), effect("UPDATE u"), effect("UPDATE u"),
@@ -137,8 +137,9 @@ func TestEachPairOfWritersIsPlannedOrCounted(t *testing.T) {
 	require.Equal(t, last, p.Groups[len(p.Groups)-1].Name(), "a selected pair is sent")
 }
 
-// Steps that share a URL, as in GraphQL, are still different operations: each gets its groups and its Derivation. A
-// late group (IsLate) waits until the other groups have been searched.
+// Steps that share a URL, as in GraphQL, are still different operations: each gets its groups and its Derivation, which
+// has further groups that may be derived from the step. A late group (IsLate) waits until the other groups have been
+// searched.
 func TestOperationsWithOneURLAreAllPlannedAndDerived(t *testing.T) {
 	var steps []load.Step
 	var effects []Effect
@@ -225,6 +226,7 @@ func TestStepsMustGoToOneService(t *testing.T) {
 }
 
 func TestAVerdictRoundTripsThroughItsRecord(t *testing.T) {
+	// Rank is the kind of the finding, and Places are the tables and columns that differ from a serial order.
 	for _, want := range []Verdict{{Rank: ServerError}, {Places: []string{"a, b", "t.c"}}} {
 		_, got, _ := ReadVerdict(records.Log{Entries: []records.Entry{{Kind: records.Verdict, Text: want.encode()}}})
 		require.Equal(t, want, got)
@@ -324,7 +326,7 @@ func TestPlanOfAJourneyThroughForms(t *testing.T) {
 		effect(seen, "INSERT tasks"), effect(seen, "SELECT tasks"), effect(seen, "UPDATE tasks"),
 	}, Settings{Copies: 2}, everything)
 	require.Equal(t, 4, plan.Writers, "a page that notes a visit does not write")
-	require.False(t, slices.ContainsFunc(plan.Groups, plan.IsLate), "the query has the route")
+	require.False(t, slices.ContainsFunc(plan.Groups, plan.IsLate), "the query distinguishes the routes")
 	needs := map[string][]string{}
 	for _, g := range plan.Groups {
 		needs[g.Name()] = g.Needs

@@ -41,6 +41,7 @@ func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) [
 	isSelected, suspects := selected(names), make([][]Group, len(p.footprints))
 	for _, g := range p.Groups {
 		first := p.positions[g.Steps[0]]
+		// g.Needs has the steps that are sent beforehand, because the group's last step depends on them.
 		if (isSelected[g.Name()] || isSelected[g.Name()+browserSuffix]) && p.mayList(first, g.Needs) {
 			suspects[first] = append(suspects[first], g)
 		}

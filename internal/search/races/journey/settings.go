@@ -33,8 +33,9 @@ type Settings struct {
 	Instances int      `json:"instances"` // how many instances of the service run
 	// Ignore has the tables, columns, calls to other hosts and Redis keys that are not compared with the serial orders.
 	// A Redis key begins with RedisPrefix.
-	Ignore    []string      `json:"ignore,omitempty"`
-	Quiet     time.Duration `json:"quiet_ns,omitempty"`  // Quiet is the argument of cluster.QuietPeriod, or 0.
+	Ignore []string `json:"ignore,omitempty"`
+	// Quiet is how long the data must stay unchanged before it is compared; 0 selects the default.
+	Quiet     time.Duration `json:"quiet_ns,omitempty"`
 	Responses bool          `json:"responses,omitempty"` // Responses makes a run fail even if only responses differ.
 	// MailTLS says that the built-in fake mail servers offer TLS. Failure files without it were recorded when they did
 	// not.
@@ -46,7 +47,8 @@ type Settings struct {
 	Idempotent []string `json:"-"` // The steps with these IDs are repeated under faults.
 }
 
-// In Settings.Ignore, RedisPrefix marks a Redis key, and StepPrefix marks a step that is left out of Group.Reads.
+// In Settings.Ignore, RedisPrefix marks a Redis key. StepPrefix marks a step that is left out of Group.Reads, the steps
+// that are sent after a group to observe the service's in-memory state.
 const RedisPrefix, StepPrefix = "redis:", "step:"
 
 // Validate returns an error that names the flag with a wrong value.

@@ -78,7 +78,8 @@ type Suspect struct {
 	Choices map[string]int
 }
 
-// Distinct returns the number of orders that were run, counting equivalent orders once.
+// Distinct returns the number of orders that were run, counting equivalent orders once. With the bound Memory, which
+// means that the service keeps state outside its databases, it returns 0.
 func (s *Search) Distinct() int {
 	if s.tree == nil || s.bound == Memory {
 		return 0
@@ -100,7 +101,9 @@ func (s *Search) HasMore() bool {
 		(s.bound == "" || s.runs < maxBoundedRuns))
 }
 
-// Bound returns why there may be further orders. It is empty if all were run.
+// Bound returns why there may be further orders. It is empty if all were run. Each constant of the type Bound is one
+// such reason: for example, Background says that background work uses the same data, and Irregular that the same order
+// gives other statements or results.
 func (s *Search) Bound() Bound {
 	switch {
 	case s.bound != "":
@@ -201,7 +204,8 @@ func (s *Search) refine(steps []Step, storesTime bool) {
 	}
 }
 
-// Judge implements Director.
+// Judge implements Director. t has the steps of the order that has just run, and j compares its results with the serial
+// runs. t.Lacking says that a request has left out a statement that it had sent in a newly started cluster.
 func (s *Search) Judge(t Trace, j control.Judgement) {
 	s.noteBounds(t, j)
 	s.histories.add(t.Steps, s.Requests)
@@ -233,7 +237,9 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 	s.walk, s.running = nil, nil
 }
 
-// noteBounds records the reasons that an order gives why the search may be incomplete.
+// noteBounds records the reasons that an order gives why the search may be incomplete. A step's Caveat is such a
+// reason, which applies only if the step conflicts with another request. The caveat Timed (the request polls, takes a
+// lease or times out) applies only if both requests have it.
 func (s *Search) noteBounds(t Trace, j control.Judgement) {
 	s.bound, s.unambiguous = cmp.Or(s.bound, t.Bound), s.unambiguous || !t.Ambiguous
 	s.Tainted = s.Tainted || t.Bound == Background || t.WritesLate || j.Unchecked

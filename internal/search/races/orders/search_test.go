@@ -93,7 +93,7 @@ func exhaust(requests, limit int, run func(Picker) (Trace, control.Judgement)) *
 
 func TestTheSearchRunsEachEquivalenceClassOfOrdersOnce(t *testing.T) {
 	parts := []string{"a", "b", "A", "B", "?A", "?B", "()", "(A)", "(b)", "(aB)"}
-	for seed := range need.Of(12, 300) {
+	for seed := range need.Of(12, 300) { // 12 seeds in a quick test run, otherwise 300
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		p := make(program, 2+seed%3)
 		for r := range p {
@@ -116,6 +116,10 @@ func TestTheSearchRunsEachEquivalenceClassOfOrdersOnce(t *testing.T) {
 	}
 }
 
+// A Bound says why a search may have missed some orders. Memory: the service keeps state outside its databases.
+// TooMany: the limit of orders is reached. Unchecked: some orders could check nothing. Parallel: a request sends
+// several statements at once. Sequential: only one request at a time reaches the databases. Waiting: a request waits
+// within the service. Unreadable: the statements cannot be read.
 func TestASearchAffectedByClusterReuseDoesNotClaimAllOrders(t *testing.T) {
 	for _, test := range []struct {
 		want   Bound // why the search may have missed some orders
@@ -143,7 +147,7 @@ func TestASearchAffectedByClusterReuseDoesNotClaimAllOrders(t *testing.T) {
 // Stored failure files contain the keys of these choices, so the keys must not change.
 func TestStoredChoicesRepeatAnOrderAfterAnEdit(t *testing.T) {
 	stored := map[string]int{"config order 0": 1, "config order/request 1 (a) 0": 2, "config order/request 2 (a) 0": 1}
-	steps, _ := program{"aA", "aA"}.run(lockstep)
+	steps, _ := program{"aA", "aA"}.run(lockstep) // lockstep lets the requests take turns
 	require.Equal(t, stored, choicesOf(steps))
 	pick, _ := Replay(choice.NewReplayer(stored, nil)).Next(0)
 	_, class := program{"baA", "aA"}.run(pick)
@@ -168,7 +172,7 @@ func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
 	s.Started()
 	s.Judge(Trace{Steps: steps}, control.Judgement{Equal: true})
 	require.ElementsMatch(t, []string{"insert a", "update a"}, s.deferred)
-	require.True(t, s.HasMore(), "the earlier orders have lacked these steps")
+	require.True(t, s.HasMore(), "the search must go on, now with the deferred commits as steps")
 
 	steps = steps[:3]
 	steps[0].Commit = Deferred

@@ -93,11 +93,11 @@ func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
 	return p
 }
 
-// addDifference adds a difference in a response or a row. how describes the failing run, and otherwise describes the
-// serial order with which it is compared.
-func (p *Page) addDifference(d equivalence.Difference, how, otherwise string) {
+// addDifference adds a difference in a response or a row. failingRun and serialRun describe the two runs that are
+// compared.
+func (p *Page) addDifference(d equivalence.Difference, failingRun, serialRun string) {
 	if d.Table == "" {
-		p.Responses = append(p.Responses, d.Describe(how, otherwise))
+		p.Responses = append(p.Responses, d.Describe(failingRun, serialRun))
 		return
 	}
 	at := slices.IndexFunc(p.Tables, func(t *table) bool {
@@ -107,8 +107,8 @@ func (p *Page) addDifference(d equivalence.Difference, how, otherwise string) {
 		at, p.Tables = len(p.Tables), append(p.Tables, &table{Name: d.Table, Columns: d.Rows.Columns})
 	}
 	column, _, _ := strings.Cut(d.Column, ".")
-	p.Tables[at].row(how, d.Rows.Actual).Differs[column] = true
-	p.Tables[at].row(otherwise, d.Rows.Expected).Differs[column] = true
+	p.Tables[at].row(failingRun, d.Rows.Actual).Differs[column] = true
+	p.Tables[at].row(serialRun, d.Rows.Expected).Differs[column] = true
 }
 
 // row finds or adds a row. The table's first row belongs to the failing run.

@@ -126,6 +126,7 @@ func (c *conn) noteRequest(f network.Frame) {
 		if standin.IsSafe(string(line[1])) {
 			mode = footprint.Read
 		}
+		// A late statement comes between two orders. lateMayRace records that the order of such statements may matter.
 		c.q.lateMayRace = c.q.lateMayRace || !c.q.isOrdering() && !c.q.isSerial
 		c.touch(string(line[1]), footprint.Footprint{c.server: mode}, f.At)
 	}
@@ -175,6 +176,7 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	c.exchange.commitsAlone = e.IsSingleWrite() && c.open != nil && len(c.open.Statements) == 1
 	c.q.noteSent(c.exchange.request, s)
 	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
+	// A caveat is a reason to doubt that all orders are found. A lease is a lock that expires.
 	switch {
 	case isPipelined, e.IsScript:
 		c.q.order.step().Caveat = orders.Parallel
@@ -188,7 +190,7 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 func (c *conn) notePeriodic(s *dbwire.Statement, e footprint.Effect) {
 	q := c.q
 	if q.isOrdering() && e.Writes() {
-		q.order.Ambiguous = true
+		q.order.Ambiguous = true // the write may or may not belong to a request
 	}
 	if !c.log.Database.SQL || c.poll != nil || q.isOrdering() && q.order.running != nil && q.order.running.isSilent() {
 		q.periodic = q.periodic.Plus(e.Footprint)

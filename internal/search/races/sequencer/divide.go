@@ -22,6 +22,8 @@ func (c *conn) divide(f network.Frame, send func(network.Frame), isOnlyStatement
 		send(c.deferCommit(f, send, o.step()))
 		return
 	}
+	// This step becomes the reading of the clock, and the statement moves to a later step. The Footprint of a step is
+	// the data that it reads and writes, and its Caveat is a reason to doubt that all orders are found.
 	step, whole := o.step(), *o.step()
 	step.Label, step.Footprint, step.Caveat = orders.ClockLabel, footprint.Clock(), ""
 	x.replied = true

@@ -148,11 +148,13 @@ func TestStatementsThatCannotBeOrderedMarkTheSearchIncomplete(t *testing.T) {
 	}
 }
 
+// The bound orders.Memory says that the service keeps state outside its databases. Tainted says that an observation may
+// come from the reuse of a cluster.
 func TestAMissingExpectedWriteMarksTheSearchAsAffectedByClusterReuse(t *testing.T) {
 	handle := func(w *world, i int, respond func()) { w.run(i, []string{"SET k 1", "DEL k"}[i], respond) }
 	set, del := []dbwire.Statement{{Text: "SET other 2"}}, []dbwire.Statement{{Text: "DEL k"}}
 	require.Empty(t, searchOf(handle, set, del).Bound())
 	s := searchOf(handle, set, set)
-	require.Equal(t, orders.Memory, s.Bound(), "only the other request sends it")
+	require.Equal(t, orders.Memory, s.Bound(), "the second request does not send its expected SET")
 	require.True(t, s.Tainted)
 }

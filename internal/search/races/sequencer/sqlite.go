@@ -21,6 +21,7 @@ func (c *conn) isSQLite() bool { return c.log != nil && c.log.Database.InProcess
 // that it keeps are added to the footprint of the current step: the data that the step reads, writes or locks.
 func (c *conn) noteOutlasting(s *dbwire.Statement, at int64) {
 	if c.open != nil {
+		// Outlast returns the footprint of the kept locks. InBlock says that the transaction began with BEGIN.
 		c.touch("snapshot", c.tx.Outlast(s.Failed, c.decoder.InBlock), at)
 	}
 }
@@ -36,7 +37,8 @@ func (x *exchange) noteBlocked() footprint.Footprint {
 }
 
 // endOfRetries returns the time by which each statement that is blocked since an earlier step has tried again. It
-// returns 0 if there is no such statement, or if no transaction has released its locks during the current step.
+// returns 0 if there is no such statement, or if no transaction has released its locks (at o.released) since the
+// current step began (at o.began).
 func (o *order) endOfRetries() int64 {
 	if slices.ContainsFunc(o.requests, func(r *request) bool {
 		return slices.ContainsFunc(r.exchanges, func(x *exchange) bool {

@@ -33,8 +33,8 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 	defer func() {
 		// git would delete files across mount points, so scratch removes the checkout, and git then only forgets it.
 		if scratch.Remove(checkout) == nil {
-			_, left := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
-			err = errors.Join(err, left)
+			_, removeErr := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
+			err = errors.Join(err, removeErr)
 		}
 	}()
 	return do(folder, prefix)
@@ -42,7 +42,7 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 
 // AtCommit checks out the named commit temporarily, and calls do with the working directory changed to the same place
 // in that checkout. The argument of do is an empty scratch folder outside the checkout.
-func AtCommit(ctx context.Context, name string, do func(beside string) error) error {
+func AtCommit(ctx context.Context, name string, do func(scratchFolder string) error) error {
 	commit, err := here.resolve(ctx, name)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
@@ -52,10 +52,10 @@ func AtCommit(ctx context.Context, name string, do func(beside string) error) er
 		return err
 	}
 	return inWorkTree(ctx, commit, func(folder, prefix string) error {
-		beside := filepath.Join(folder, "scratch")
-		err := errors.Join(os.Mkdir(beside, 0o700), os.Chdir(filepath.Join(folder, treeFolder, prefix)))
+		scratchFolder := filepath.Join(folder, "scratch")
+		err := errors.Join(os.Mkdir(scratchFolder, 0o700), os.Chdir(filepath.Join(folder, treeFolder, prefix)))
 		if err == nil {
-			err = do(beside)
+			err = do(scratchFolder)
 		}
 		return errors.Join(err, os.Chdir(back))
 	})

@@ -34,7 +34,7 @@ func (r *Reader) readCalls(state *equivalence.State) {
 			r.called = append(r.called, s.Node)
 			records.Compared.Send(s.Node, "")
 		}
-		if !complete || reply.Absent {
+		if !complete || reply.Absent { // Absent: the stand-in has received more bytes than the host keeps
 			records.Uncompared.Send(s.Node, "")
 		}
 	}

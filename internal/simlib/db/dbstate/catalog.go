@@ -7,7 +7,8 @@ func (r *Reader) Catalog() *control.Catalog { return r.db.catalog(r) }
 
 // queryCatalog runs SQL queries and builds a catalog from their results. The first result is the default isolation
 // level. Each row of the other results is a control.Definition: a name, a kind of use, and the SQL that names the
-// further tables which that use touches. In place of that SQL, "execute" means that it is not known.
+// further tables which that use touches. In place of that SQL, "execute" means that it is not known. The use "coupled"
+// marks a table in which an update may change columns that it does not name.
 func (r *Reader) queryCatalog(sql string) *control.Catalog {
 	results := r.query(sql)
 	catalog := &control.Catalog{Isolation: results[0].Values[0][0]}

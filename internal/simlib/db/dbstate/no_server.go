@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
-// noServer has the methods of a dialect that has no SQL server to connect to.
+// noServer has the methods of the interface dialect for a database that has no SQL server to connect to. There is no
+// spare connection for a Reader to keep open, and no cheap way to tell that the data is unchanged.
 type noServer struct{}
 
 func (noServer) openSession(*Reader) *session {
@@ -25,7 +26,8 @@ type noConn struct{ net.Conn }
 func (noConn) Close() error                { return nil }
 func (noConn) SetDeadline(time.Time) error { return nil }
 
-// noSQLDialect is the dialect of a service that has only Redis, and so no tables or sequences.
+// noSQLDialect is the dialect of a service that has only Redis. It has no tables to read or save, and no ID sequences
+// to shift (advance).
 type noSQLDialect struct{ noServer }
 
 func (noSQLDialect) shiftSequences(*Reader)                 {}

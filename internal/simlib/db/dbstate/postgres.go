@@ -92,6 +92,7 @@ func (postgresDialect) openSession(r *Reader) *session {
 	return &session{conn, s.Query}
 }
 
+// hasSpareConnection reports whether the server allows enough connections for the reader to keep one open.
 func (postgresDialect) hasSpareConnection(r *Reader) bool {
 	const defaultLimit = 100
 	results := r.query("SHOW max_connections; SELECT datconnlimit FROM pg_database")

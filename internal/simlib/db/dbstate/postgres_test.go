@@ -28,6 +28,7 @@ func TestASnapshotShowsAnEarlierOpenTransaction(t *testing.T) {
 }
 
 func TestTextInAByteaIsComparedAsText(t *testing.T) {
+	// read returns the text by which a bytea column with the given content is compared.
 	read := func(content string) string {
 		return relation{}.table([][]string{{fmt.Sprintf(`=\x%x`, content)}}).Rows[0].Values[0].Text
 	}

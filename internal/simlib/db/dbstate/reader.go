@@ -103,7 +103,8 @@ func (r *Reader) Begin(s Service, shift bool) equivalence.State {
 	r.ForgetCalls()
 	r.before = equivalence.State{}
 	r.before = r.read(nil)
-	// The session stays open for the next read: connecting to PostgreSQL costs a tenth of a run's time.
+	// Unless a fault has been injected, the session stays open for the next read: connecting to PostgreSQL costs a
+	// tenth of a run's time.
 	if !r.host.faulted && r.db.hasSpareConnection(r) {
 		r.host.idle = r.session
 	} else {

@@ -68,7 +68,7 @@ func (d *Saved) Restore() error {
 	for i, server := range d.Service.Redis {
 		d.eval(server, restoreKeys, d.keys[i])
 	}
-	d.ForgetCalls()
+	d.ForgetCalls() // drops the recorded calls to fakes of external hosts
 	if d.err == nil {
 		d.err = d.restoreTables()
 	}

@@ -44,7 +44,7 @@ func (d sqliteDialect) catalog(r *Reader) *control.Catalog {
 // its number of rows, and by whether its checksum has changed.
 func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 	maxBytes, isFirst := maxTable, r.before.Tables == nil
-	if !r.measured {
+	if !r.measured { // the large tables are not identified yet
 		maxBytes = maxSmallTable
 	}
 	if isFirst {

@@ -176,7 +176,7 @@ func whyNoWait(earlier []*Statement, failed *Statement) AnomalyKind {
 		return OpenCursor
 	case hasRead:
 		return LockUpgrade
-	case verb == "pragma", isScript, failed.Shared:
+	case verb == "pragma", isScript, failed.Shared: // Shared: it runs within another sender's transaction.
 		return ""
 	}
 	return NoBusyTimeout

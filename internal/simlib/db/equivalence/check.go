@@ -100,8 +100,10 @@ type Check struct {
 	err       error
 }
 
-// serialOrder is what is known about one serial order. The order is repeated in several ways (see Repetition) to learn
-// which of its values vary from run to run.
+// serialOrder is what is known about one serial order. The order is repeated in several ways to learn which of its
+// values vary from run to run. A Plain repetition has other random numbers and another start time. In a Shifted
+// repetition the database's ID sequences have jumped ahead, a Slow one has long round trips, and a Prompt one reads the
+// data without waiting for background work.
 type serialOrder struct {
 	*Reference
 	order      []int
@@ -158,7 +160,7 @@ func (c *Check) Retried(run Run) (Verdict, error) {
 	// Usually, a number that grows in a slowed serial run is taken for a duration, and may differ. That tolerance is
 	// turned off here: a slow network also makes a service retry, so the amount of a double charge would grow, too, and
 	// be mistaken for a number of seconds.
-	run.Busy = Period{}
+	run.Busy = Period{} // the time from the first request to the last response
 	serial := c.serial(order).run.Responses
 	for i, response := range serial {
 		// A request that works alone may be refused because of an earlier request, as a second withdrawal is.

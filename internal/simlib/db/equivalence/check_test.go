@@ -104,6 +104,7 @@ func TestValuesAreComparedByTheirOrigin(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			reference := NewReference(runOf(10, test.before, test.serial))
+			// A Plain repetition differs from the first serial run only in its random numbers and its start time.
 			reference.Learn(runOf(20, test.before, test.repeated), Plain)
 			require.Equal(t, test.want, sentences(reference.Compare(runOf(-1, test.before, test.run)).Differences))
 		})
@@ -178,6 +179,9 @@ func counter(respond func(place, request int) Response) func([]int, Repetition) 
 	}
 }
 
+// The finding NoOrder means that no serial order has the run's tables and responses. NoRecovery means that a request
+// still fails after the faults have ended, and NeverWorks that it fails in every order. The status of a Declined
+// request says that the service has refused it, and the status of a Rejected request that the request is wrong.
 func TestVerdictsOnFailedRequests(t *testing.T) {
 	works := counter(func(int, int) Response { return ok })
 	secondInOrder := func(r Response) func([]int, Repetition) (Run, error) {

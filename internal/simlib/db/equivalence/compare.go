@@ -35,6 +35,7 @@ type Comparison struct {
 // had no effect: the requests change none of the tables that differ, and the runs end alike without any value being
 // excused as random.
 func (r *Reference) Compare(run Run) Comparison {
+	// m.old caches the values that each column had before the requests, and their words.
 	m := &matcher{
 		renaming:  renaming{forward: map[name]name{}, backward: map[name]name{}},
 		reference: r, other: &run, old: map[columnID]map[string]bool{},

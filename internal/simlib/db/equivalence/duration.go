@@ -42,7 +42,8 @@ func growth(from, to string) (_ int64, ok bool) {
 }
 
 // learnSeconds marks the number p as an elapsed or a remaining duration if it has grown or shrunk in a Slow repetition.
-// text is its value in that repetition.
+// text is its value in that repetition. It changes only a pattern with the origin computed, which has had to match
+// exactly so far.
 func (l *learner) learnSeconds(p *pattern, text string) {
 	switch by, ok := growth(p.text, text); {
 	case !ok, p.origin != computed, l.followsClock(p.text, text):
@@ -59,7 +60,7 @@ func (m *matcher) matchSeconds(p *pattern, text string) bool {
 	if p.origin == remaining {
 		by = -by
 	}
-	own, other := m.reference.run.Busy, m.other.Busy
+	own, other := m.reference.run.Busy, m.other.Busy // Busy is the Period of a run.
 	return ok && by <= other.secondsOver(own) && -by <= own.secondsOver(other)
 }
 
@@ -79,7 +80,8 @@ func (r *Reference) mayCountSeconds(run Run) bool {
 }
 
 // matchesWithSeconds reports whether a run equals a serial order once stored durations are allowed to differ. If
-// requests time out in the Slow repetition, it learns the durations from a LessSlow repetition.
+// requests time out in the Slow repetition, Learn returns true, and the durations are learned from a LessSlow
+// repetition.
 func (c *Check) matchesWithSeconds(run Run, s *serialOrder) bool {
 	if s.slowed || run.Busy == (Period{}) || !s.mayCountSeconds(run) {
 		return false

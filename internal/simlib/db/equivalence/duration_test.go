@@ -10,6 +10,7 @@ import (
 func TestAStoredDurationMayDifferByTheElapsedSeconds(t *testing.T) {
 	const fast, delayed = 20 * time.Millisecond, 1020 * time.Millisecond
 	timed := func(value string, took time.Duration) Run {
+		// The table is empty before the requests, and then has one row with the key "k" and the value.
 		run := runOf(0, "", "k|"+value, Response{Outcome: Responded}, Response{Outcome: Responded})
 		run.Busy = Period{run.Before.At, run.Before.At.Add(took)}
 		return run
@@ -48,7 +49,7 @@ func TestAStoredDurationMayDifferByTheElapsedSeconds(t *testing.T) {
 		assert.NoError(t, err)
 		assert.Equal(t, test.want, v.Finding, name)
 		if test.want == Equivalent {
-			assert.NotEmpty(t, check.RandomPlaces(), "%s is not compared in full", name)
+			assert.NotEmpty(t, check.RandomPlaces(), "%s: the column must be listed as not compared in full", name)
 		}
 	}
 }

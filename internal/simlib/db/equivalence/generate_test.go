@@ -220,7 +220,8 @@ func (w *world) state() State {
 	return s
 }
 
-// run starts the service. Each element of the schedule lets a request take its next step, if it has one left.
+// run starts the service. Each element of the schedule lets a request take its next step, if it has one left. kind says
+// whether this is the First run of its order or a repetition; in a Shifted repetition, the ID sequences jump ahead.
 func (w *world) run(schedule []int, kind Repetition) Run {
 	if kind != First {
 		w.now = w.now.Add(61 * time.Second)
@@ -269,7 +270,7 @@ func (w *world) runSerially(order []int, kind Repetition) (Run, error) {
 
 // The seeds are fixed, because two random values can always be equal by chance.
 func TestGeneratedServicesGetTheirVerdicts(t *testing.T) {
-	count := need.Of(150, 1000)
+	count := need.Of(150, 1000) // 150 in a quick test run, otherwise 1000
 	for seed := range count {
 		w := &world{generated: services.Example(seed), random: rand.New(rand.NewPCG(uint64(seed), 0))}
 		w.now = epoch.Add(time.Duration(w.random.Int64N(int64(day))))
@@ -277,7 +278,7 @@ func TestGeneratedServicesGetTheirVerdicts(t *testing.T) {
 		schedule, want := rapid.Permutation(slices.Repeat(requests, maxHandlerSteps)).Example(seed), Equivalent
 		if !w.Locked { // The requests take each step in turn, and the first one is always last.
 			turn := append(rapid.Permutation(requests[1:]).Example(seed), 0)
-			schedule, want = slices.Repeat(turn, maxHandlerSteps), NoOrder
+			schedule, want = slices.Repeat(turn, maxHandlerSteps), NoOrder // no serial order has this effect
 		}
 		check := Check{Requests: make([]string, w.Requests), Serial: w.runSerially, VerifyRequests: true}
 		verdict, err := check.Concurrent(w.run(schedule, First), requests)

@@ -19,6 +19,7 @@ type credential struct {
 // GrantedTwice returns the source of a credential if, in a run, more requests succeed and get a distinct credential
 // than in any serial order. Otherwise it returns "". It calls newClient only if several responses have credentials.
 func (c *Check) GrantedTwice(run Run, newClient func() Client) (source string, _ error) {
+	// LogsIn says that the purpose of the requests is to get a credential. Assume so until the client is known.
 	g := grantCounter{finder: newCredentialFinder(), Client: Client{LogsIn: true}}
 	if count, _ := g.count(run); count < 2 {
 		return "", nil

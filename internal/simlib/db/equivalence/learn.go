@@ -8,7 +8,11 @@ import (
 
 // A learner compares a serial run (the reference) with its repetition, and marks the fresh values: IDs, random tokens
 // and times. It walks the trees of their rows and responses, and records in the pattern of each text of the reference
-// where that text comes from (see origin). Repetition describes how the kinds of repetitions differ.
+// where that text comes from (see origin). A text is computed, and so must match exactly, until it is marked otherwise.
+// An ID comes from a sequence, or is derived from such an ID by adding a constant.
+//
+// A Plain repetition differs only in its random numbers and its start time. In a Shifted repetition the ID sequences
+// have jumped ahead, and in a Slow repetition each round trip takes a second.
 type learner struct {
 	reference    *Reference
 	other        *Run // the repetition

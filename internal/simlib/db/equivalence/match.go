@@ -61,7 +61,7 @@ type columnID struct {
 // matchRow reports whether two rows match. If so, the renaming has grown by their fresh values.
 func (m *matcher) matchRow(s *section, expected, actual *node) bool {
 	m.steps++
-	if expected.unstable || !expected.sameShape(actual) {
+	if expected.unstable || !expected.sameShape(actual) { // unstable: serial runs differ in it, so anything matches
 		return expected.unstable
 	}
 	bound := len(m.added)
@@ -111,7 +111,8 @@ func (m *matcher) matchBag(expected, actual []*node) bool {
 	return true
 }
 
-// matchText reports whether a text of the other run matches the pattern of a value of the reference.
+// matchText reports whether a text of the other run matches the pattern of a value of the reference. The origin of the
+// pattern says where the value comes from, such as the clock or a database sequence, and so how it may differ.
 func (m *matcher) matchText(p *pattern, text string) bool {
 	switch p.origin {
 	case computed, clock:
@@ -184,7 +185,7 @@ func (m *matcher) matchTimes(p *pattern, text string) bool {
 func (m *matcher) matchID(p *pattern, text string) bool {
 	own, _ := strconv.ParseInt(p.text, 10, 64) // A pattern from a sequence is always a number.
 	other, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || slices.Contains(p.reserved, other) {
+	if err != nil || slices.Contains(p.reserved, other) { // Other rows keep the reserved IDs.
 		return false
 	}
 	from, to := name{p.sequence, strconv.FormatInt(own, 10)}, name{p.sequence, strconv.FormatInt(other, 10)}

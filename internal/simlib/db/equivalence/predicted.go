@@ -19,8 +19,9 @@ import (
 type numberUse struct {
 	place string // the table, the column, and the path within JSON
 	value int64
-	row   *node
-	moved *pattern // nil if no number of the cell has moved with a sequence
+	row   *node // the parsed row or response that contains the number
+	// The number's pattern, which says where it comes from; nil if no number of the cell has moved with a sequence.
+	moved *pattern
 }
 
 // markPredicted finds the places in which a number has not moved, and is below all the numbers that have moved with a
@@ -91,10 +92,10 @@ func appendNumbers(uses []numberUse, place string, row, n *node) []numberUse {
 	var moved, constant []numberUse
 	n.leafPattern().walk(func(p *pattern) {
 		switch p.origin {
-		case sequence, derived:
+		case sequence, derived: // an ID, or an ID plus a constant
 			value, _ := strconv.ParseInt(p.text, 10, 64) // Patterns of these origins are always numbers.
 			moved = append(moved, numberUse{place, value, row, p})
-		case computed:
+		case computed: // a text that has not moved with any sequence
 			for text := range strings.FieldsFuncSeq(p.text, func(r rune) bool { return r < '0' || r > '9' }) {
 				if value, err := strconv.ParseInt(text, 10, 64); err == nil {
 					constant = append(constant, numberUse{place, value, row, nil})

@@ -20,6 +20,8 @@ func (c *Check) RandomPlaces() []string {
 // UncomparedPlaces returns RandomPlaces, and the columns with a token that contains a number. Renaming replaces a whole
 // token, so the number in it is not compared.
 func (c *Check) UncomparedPlaces() (places, numbered []string) {
+	// Each serial run has a tree of nodes for each row, before and after the requests, and for each response, which has
+	// no table. A node is unstable if even its shape differs between serial runs.
 	for _, s := range c.orders {
 		for id, row := range s.nodes {
 			for _, cell := range row.children {
@@ -53,6 +55,7 @@ func (n *node) hasNumberedToken() (found bool) {
 func (n *node) isRandom(tokensRepeat bool) (found bool) {
 	if n.pattern != nil {
 		n.pattern.walk(func(p *pattern) {
+			// The origins elapsed and remaining are numbers of seconds that depend on how long the requests take.
 			found = found || slices.Contains([]origin{random, elapsed, remaining}, p.origin) ||
 				tokensRepeat && p.origin == token
 		})
@@ -91,6 +94,7 @@ func (r *Reference) fixedKey(table string, row *node) (key string) {
 		}
 		row.children[i].leafPattern().walk(func(p *pattern) {
 			id, _ := strconv.ParseInt(p.text, 10, 64) // Only numbers come from a sequence.
+			// A computed part is the same in every run.
 			if p.origin == computed || p.origin == sequence && !r.run.mayHaveDrawn(p.sequence, id) {
 				key += p.text + "\x00"
 			}

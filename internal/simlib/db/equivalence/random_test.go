@@ -13,8 +13,9 @@ import (
 // judgeAgainst judges a concurrent run of two requests. serial returns the nth serial run of an order.
 //
 // The tests build runs with runOf(minutes, before, after, responses...), where before and after are the rows of table
-// t, such as "a|1; b|2". A value counts as random if it differs between serial runs of the same order. The finding
-// NoOrder means that no serial order explains the run.
+// t, such as "a|1; b|2", and ok is a successful response. A value counts as random if it differs between serial runs of
+// the same order. The finding NoOrder means that no serial order explains the run, and Unstable that the serial runs
+// differ too much to tell.
 func judgeAgainst(t *testing.T, run Run, serial func(n int) Run) Verdict {
 	runs := map[int]int{}
 	check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {

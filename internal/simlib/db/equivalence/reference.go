@@ -175,7 +175,7 @@ func (r *Reference) Learn(repeated Run, kind Repetition) (needsAnother bool) {
 		}
 	}
 	if kind == Shifted {
-		markPredicted(end)
+		markPredicted(end) // finds numbers that the service computes from IDs, as with max(id) + 1
 	}
 	if kind == Plain && r.Compare(repeated).Result == Different {
 		r.tokensRepeat = true

@@ -13,7 +13,7 @@ func (r Response) refuses() bool {
 	var body struct{ Error, Errors, OK, Success json.RawMessage }
 	_, text, _ := strings.Cut(r.Text, " ")
 	if r.Outcome != Responded || json.Unmarshal([]byte(text), &body) != nil {
-		return r.Outcome == Rejected
+		return r.Outcome == Rejected // Rejected: the request is wrong, as with the statuses 400 and 404
 	}
 	isSet := func(value json.RawMessage) bool {
 		empty := []string{"", "null", "false", "0", `""`, "[]", "{}"}
@@ -42,7 +42,7 @@ func (c *Check) withoutRefused(run Run, orders [][]int, v Verdict) Verdict {
 		rest.Responses = slices.Clone(run.Responses)
 		for i, r := range run.Responses {
 			if r.comparable() && !slices.Contains(order, i) {
-				rest.Responses[i].Outcome = Declined
+				rest.Responses[i].Outcome = Declined // A declined request must have no effect.
 				if !r.isConflict() {
 					m.Differences = append(m.Differences, Difference{Request: i + 1, Actual: r.Text, Expected: "none"})
 				}

@@ -22,6 +22,7 @@ func TestExceedsSuccessesCountsEqualRequestsOnce(t *testing.T) {
 		"a rate limiter":           {[]string{"a", "b"}, conflict, Response{Outcome: Declined, Status: 429}, false},
 		"a server error":           {[]string{"a", "b"}, conflict, Response{Outcome: Errored, Status: 500}, false},
 	} {
+		// runOf takes a start time, the rows of a table before and after the requests, and the responses.
 		check := Check{Requests: c.contents, Serial: func(order []int, _ Repetition) (Run, error) {
 			if order[0] == 0 {
 				return runOf(0, "code|hash", "", success, c.afterA), nil

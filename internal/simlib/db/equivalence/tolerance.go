@@ -75,7 +75,7 @@ func (m *matcher) areClose(a, b reading) bool {
 	switch {
 	case unit > time.Second, a.isNow(unit) && b.isNow(unit), correspondExactly(a, b, unit):
 		return true
-	case gapOf(a, b, unit) <= slack(unit)+b.run.Lag:
+	case gapOf(a, b, unit) <= slack(unit)+b.run.Lag: // Lag bounds how long the search has delayed background work.
 		needed = WithinRequests
 	case b.run.Busy == (Period{}), b.run.Faulted, m.reference.looseTimes[place]:
 	case a.isNow(unit) && b.time.After(b.run.Busy.From): // After a conflict, a service may finish its work later.

@@ -36,6 +36,7 @@ var dialect = sqltext.Dialect{
 	Backslashes: true, HexNumbers: true, HashComments: true, Hints: true,
 }
 
+// protocol implements dbwire.Protocol. It embeds dbwire.Opaque for the methods that MySQL does not need.
 type protocol struct{ dbwire.Protocol }
 
 func (protocol) LoginOf(u *url.URL) (login dbwire.Login, _ error) {

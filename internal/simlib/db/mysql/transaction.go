@@ -42,6 +42,7 @@ func (d *decoder) addStatement(text sqltext.Tokens, at time.Duration) *dbwire.St
 	return s
 }
 
+// endTransaction ends d.Open, the record of the open transaction, if there is one.
 func (d *decoder) endTransaction(committed bool) {
 	if d.Open != nil {
 		d.Open.Committed = committed
@@ -109,7 +110,8 @@ func (d *decoder) noteIsolation(text string) {
 
 var writingVerbs = []string{"insert", "update", "delete", "replace", "load"}
 
-// setResult sets the result of a statement in the same format as for PostgreSQL, given its first rows.
+// setResult sets the result of a statement in the same format as for PostgreSQL, given its first rows. o is the content
+// of the server's OK or EOF packet.
 func setResult(s *dbwire.Statement, verb string, rows []string, o outcome, hasRows bool) {
 	switch writes := slices.Contains(writingVerbs, verb); {
 	case s.Rows > 0:

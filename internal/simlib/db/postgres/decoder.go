@@ -13,7 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// decoder pairs the requests of a connection with their replies, which come in the same order.
+// decoder pairs the requests of a connection with their replies, which come in the same order. The constants send… are
+// the types of the client's messages, and got… the types of the server's. Open, a field of the Connection, is the open
+// transaction, or nil.
 type decoder struct {
 	dbwire.Connection
 	started  bool // the client has sent its startup message

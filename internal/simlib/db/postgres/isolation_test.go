@@ -26,6 +26,7 @@ func TestATransactionHasItsIsolationLevelOrNone(t *testing.T) {
 		{"default_transaction_isolation\x00serializable\x00", "BEGIN", "serializable"},
 		{"options\x00-c default_transaction_isolation=repeatable\\ read\x00", "BEGIN", "repeatable read"},
 	} {
+		// status is the transaction status in the server's ReadyForQuery message: idle, or "T" in a transaction.
 		log, status := dbwire.Log{Database: Database, Isolation: dbwire.ReadCommitted}, idle
 		log.Request(1, "app", appendSized(nil, "\x00\x03\x00\x00user\x00postgres\x00"+row.parameters+"\x00"), 1)
 		for sql := range strings.SplitSeq(row.statements, "|") {

@@ -22,7 +22,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqltext"
 )
 
-// Database describes PostgreSQL.
+// Database describes PostgreSQL. Replicas lists the programs whose traffic with each other is replication. NamesReplies
+// says that Classify needs no request, and SlowCommits that the search can delay writes of the commit log.
 var Database = &dbwire.Database{
 	Protocol: protocol{dbwire.Opaque}, Kind: control.Postgres, Name: "PostgreSQL", Port: control.PostgresPort,
 	Schemes: []string{"postgres", "postgresql"}, URL: "postgres://USER@%s/DATABASE",
@@ -39,6 +40,7 @@ var dialect = sqltext.Dialect{
 	Dollars: true, NestedComments: true,
 }
 
+// protocol implements the wire protocol. The embedded Protocol, dbwire.Opaque, supplies defaults for the other methods.
 type protocol struct{ dbwire.Protocol }
 
 func (protocol) LoginOf(u *url.URL) (dbwire.Login, error) {

@@ -243,7 +243,7 @@ func TestSetupEndsWithTheFirstQueryOfApplicationData(t *testing.T) {
 	s := &dbwire.Setup{}
 	insert := appendSized([]byte{sendParse}, "name\x00INSERT INTO t VALUES ($1)\x00\x00\x00")
 	require.False(t, Database.EndsSetup(s, query("CREATE TABLE t (n int)"), true))
-	require.False(t, Database.EndsSetup(s, insert, true), "it is a part of the migration")
+	require.False(t, Database.EndsSetup(s, insert, true), "an INSERT in the migration's transaction is still setup")
 	require.True(t, Database.EndsSetup(s, insert, false))
 }
 

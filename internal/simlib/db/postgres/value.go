@@ -69,6 +69,7 @@ func textLiteral(value []byte, oid int) string {
 // postgresEpoch is what binary dates and timestamps count from.
 var postgresEpoch = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
 
+// binaryLiteral decodes a value in the binary format. The type fields is a byte slice whose methods consume its bytes.
 func binaryLiteral(value fields, oid int) string {
 	switch oid {
 	case typeBool:

@@ -118,9 +118,10 @@ func writesKeys(command string) bool {
 		!slices.Contains(keylessCommands, command) && !slices.Contains(readCommands, command)
 }
 
-// accessOf estimates what a command touches. A key with a string value counts as a table with one row and one column.
+// accessOf estimates what a command touches. A key with a string value counts as a table with one row and one column,
+// which the command reads (Mentions), updates (Changes) or sets to a constant (Overwrites).
 func accessOf(command string, args []string) dbwire.Access {
-	keys, whole := args[:min(1, len(args))], []string{"value"}
+	keys, columns := args[:min(1, len(args))], []string{"value"}
 	switch command {
 	case "EVAL", "EVALSHA", "FCALL":
 		keys = nil
@@ -131,10 +132,10 @@ func accessOf(command string, args []string) dbwire.Access {
 	case "DEL", "UNLINK", "MGET", "EXISTS", "WATCH":
 		keys = args
 	case "GET":
-		return dbwire.Access{Read: keys, Mentions: whole}
+		return dbwire.Access{Read: keys, Mentions: columns}
 	case "SET":
 		if !slices.ContainsFunc(args, func(arg string) bool { return strings.EqualFold(arg, "NX") }) {
-			return dbwire.Access{Written: keys, Changes: whole, Overwrites: whole}
+			return dbwire.Access{Written: keys, Changes: columns, Overwrites: columns}
 		}
 	}
 	switch {

@@ -26,6 +26,7 @@ var Database = &dbwire.Database{
 	Replicas: []string{"redis-server", "redis-sentinel", "valkey-server", "valkey-sentinel"},
 }
 
+// protocol embeds dbwire.Opaque, the protocol of an unknown program, for the methods that Redis does not need.
 type protocol struct{ dbwire.Protocol }
 
 func (protocol) LoginOf(u *url.URL) (login dbwire.Login, _ error) {
@@ -49,7 +50,8 @@ func (p protocol) EndsSetup(_ *dbwire.Setup, request []byte, _ bool) bool {
 	return name != "" && !slices.Contains(handshakeCommands, name) && !slices.Contains(setupCommands, name)
 }
 
-// Classify implements dbwire.Protocol. If a request has several pipelined commands, the last write among them decides.
+// Classify implements dbwire.Protocol: it says what the reply to a request means. The reply to a write has the class
+// Acknowledge. If a request has several pipelined commands, the last write among them decides.
 func (protocol) Classify(request, _ []byte) (class dbwire.ReplyClass, name string) {
 	for {
 		v, rest, ok := cutValue(request, 0)

@@ -1,9 +1,9 @@
 // Package servicecheck sends requests to a service in a simulated cluster, and compares the result with serial runs.
-// It is the shell around package equivalence that sim/cluster and the driver of windtunnel races share.
+// It is the I/O layer around package equivalence that sim/cluster and the driver of windtunnel races share.
 //
 // A Check starts the service and sends the requests that are judged. A Serial gets the runs to compare with: each has
-// a Plan, and begins at a Place. Control runs decide whether a delay, a limiter or a slow worker explains a difference.
-// What a verdict means for the test is up to the caller.
+// a Plan, and a Place that says which process and cluster make it. Control runs decide whether a delay, a limiter or a
+// slow worker explains a difference. What a verdict means for the test is up to the caller.
 //
 //simvet:outside it runs in a test, and starts real programs
 package servicecheck
@@ -87,7 +87,7 @@ type Sender func(responses []equivalence.Response)
 func (c *Check) Run(
 	send Sender, decide func(*equivalence.Run) (equivalence.Verdict, error),
 ) (equivalence.Run, equivalence.Verdict) {
-	if task, ok := control.AssignedShared(); ok {
+	if task, ok := control.AssignedShared(); ok { // This process exists only to make a shared serial run.
 		c.computeShared(task)
 	}
 	SkipDraws(1)
@@ -231,6 +231,7 @@ func (c *Check) Settle(run *equivalence.Run) {
 
 // readAtRest ends a run with its data, once the data has not changed for the quiet period.
 func (c *Check) readAtRest(run *equivalence.Run) {
+	// Restless names the tables that were still changing.
 	run.After, run.Restless = c.Data.ReadAtRest(cmp.Or(c.quiet, c.Data.Service.Quiet, defaultQuietPeriod))
 	c.Inspect(&run.After)
 }
@@ -267,5 +268,5 @@ func (c *Check) setReporting(action control.Action) {
 
 func (c *Check) isBaseline() bool {
 	c.Host.T.Helper()
-	return !c.Host.Do(control.Request{Action: control.IsBaseline}).Absent
+	return !c.Host.Do(control.Request{Action: control.IsBaseline}).Absent // Absent is the host's reply for "no".
 }

@@ -23,7 +23,9 @@ func (s *Serial) blame(run equivalence.Run, request int) (equivalence.Culprit, e
 	return t.blame(run.Responses, request, s.Get)
 }
 
-// blame decides by control runs whether the delays of a run explain the server error of a request.
+// blame decides by control runs whether the delays of a run explain the server error of a request. t.delay is the most
+// that the search has added to a round trip. t.conflict says that the database has reported a deadlock, a serialization
+// failure or a constraint error.
 func (t timing) blame(
 	responses []equivalence.Response, request int, get func(Plan) (equivalence.Run, error),
 ) (equivalence.Culprit, error) {
@@ -98,6 +100,7 @@ func (s *Serial) awaitsSlowWorker(v equivalence.Verdict) bool {
 			order = append(order, i)
 		}
 	}
+	// With Watch, the run waits for longQuietPeriod at its end. Restless has the tables that change meanwhile.
 	watched, err := s.Get(Plan{Order: order, Watch: true})
 	return err == nil && len(watched.Restless) > 0 && !v.DiffersIn(func(table string) bool {
 		return table != "" && table != equivalence.ReadsTable && !slices.Contains(watched.Restless, table)

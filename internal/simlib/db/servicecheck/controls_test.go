@@ -11,6 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 )
 
+// The Culprit of an error is the Service itself, a Delay that the search has injected, or something Outside of both,
+// such as a rate limiter. Plan.Together sends the requests concurrently.
 func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 	const ms = time.Millisecond
 	ok := equivalence.Response{Outcome: equivalence.Responded}
@@ -51,6 +53,8 @@ func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 	}
 }
 
+// A plan with Watch waits at its end, to detect slow background workers. repetition returns the plan that repeats an
+// order with another seed.
 func TestSerialRunsOfAnOrderAndItsReverseShareTwoClusters(t *testing.T) {
 	clusterOf := func(p Plan) string {
 		plans, index := pair(p, 2, true)

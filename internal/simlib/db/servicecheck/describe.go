@@ -27,7 +27,7 @@ func (c *Check) ListRequests(run equivalence.Run) string {
 // as "concurrently".
 func Explain(v equivalence.Verdict, how string) string {
 	const ignore = "or leave it out with Ignore\n"
-	if v.Granted != "" {
+	if v.Granted != "" { // names a credential that too many requests have received
 		return "more requests succeed than in any serial order, and each gets its own value of " + v.Granted + "\n" +
 			describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
 	}
@@ -39,7 +39,7 @@ func Explain(v equivalence.Verdict, how string) string {
 	case equivalence.Equivalent:
 		return Doubt(v)
 	case equivalence.NoOrder:
-		if v.Disclosed != "" {
+		if v.Disclosed != "" { // names the column of a secret
 			return "several responses contain a value from " + v.Disclosed + ", which each serial order hands out " +
 				"once\n" + describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)
 		}

@@ -41,7 +41,7 @@ func (c *Check) SendConcurrently(responses []equivalence.Response, maxSpread tim
 	var mu sync.Mutex // guards t.ended
 	var senders sync.WaitGroup
 	t := timing{took: make([]time.Duration, len(c.Requests))}
-	SkipDraws(1)
+	SkipDraws(1) // discards a random number, so that stored failures still replay
 	// Requests of few statements overlap only if they begin close together.
 	spread, late := min(time.Millisecond<<rand.N(6), maxSpread), -1
 	if mayBeLate && rand.N(2) == 0 {
@@ -105,6 +105,7 @@ func (c *Check) sendWithRetries(responses []equivalence.Response) {
 	c.Host.T.Helper()
 	for i, request := range c.Requests {
 		c.setFaults(control.Request{
+			// Inject faults. Service.Disturbed has the nodes that may crash.
 			Action: control.Disturb, Nodes: c.Data.Service.Disturbed, Faults: []string{"cut", "crash"},
 		})
 		responses[i] = request.Send()

@@ -16,7 +16,7 @@ type Plan struct {
 	// numbers.
 	Number  int
 	Latency time.Duration // the network's latency while the requests are sent; 0 for the usual latency
-	Control string        // see Check.Control
+	Control string        // the name of the control run; empty for a serial run
 	// Watch makes the run wait for longQuietPeriod at its end. Run.Restless has the tables that change meanwhile.
 	Watch    bool
 	Spaced   bool // puts a pause between the requests
@@ -55,6 +55,7 @@ type Serial struct {
 // Serial returns a Serial that has made no run yet.
 func (c *Check) Serial(place Place) *Serial {
 	s := &Serial{c: c, place: place, runs: map[string]equivalence.Run{}, counts: map[string]int{}}
+	// A baseline run, which has no delays or faults, also verifies that each request works in some order.
 	s.Check = equivalence.Check{Requests: c.names(), VerifyRequests: c.Baseline, Serial: s.next, Blame: s.blame}
 	s.MeantToFail = slices.DeleteFunc(c.indexes(), func(i int) bool { return !c.Requests[i].MeantToFail })
 	return s
@@ -73,8 +74,9 @@ var (
 	slowLatencies = map[equivalence.Repetition]time.Duration{
 		equivalence.Slow: 505 * time.Millisecond, equivalence.LessSlow: 101 * time.Millisecond,
 	}
-	// repeatedLatencies are the latencies of the Shifted and Plain repetitions, in turn. Neighbors differ by so much
-	// that a duration in whole milliseconds differs, too.
+	// repeatedLatencies are the latencies of the Shifted and Plain repetitions, in turn. A Plain repetition differs
+	// only in its random numbers and its start time, and a Shifted one also in the database's ID sequences. Neighbors
+	// differ by so much that a duration in whole milliseconds differs, too.
 	repeatedLatencies = [...]time.Duration{
 		807 * time.Microsecond, 1614 * time.Microsecond, 421 * time.Microsecond, 1728 * time.Microsecond,
 	}
@@ -95,7 +97,8 @@ func (s *Serial) next(order []int, kind equivalence.Repetition) (equivalence.Run
 	return s.Get(p)
 }
 
-// Get returns the run of a plan. With Check.AreCopies, all orders with the same number of requests share one run.
+// Get returns the run of a plan. If the requests are interchangeable (Check.AreCopies), all orders with the same number
+// of requests share one run.
 func (s *Serial) Get(p Plan) (run equivalence.Run, err error) {
 	order := p.Order
 	p.Control = s.c.Control
@@ -134,6 +137,7 @@ func (s *Serial) obtain(p Plan) (equivalence.Run, error) {
 	case own:
 		return s.c.execute([]Plan{p})[0], nil
 	case paired:
+		// Service.Quiet is the quiet period that the user has set. Without one, the runs watch for slow workers.
 		return s.c.getShared(pair(p, len(s.c.Requests), s.c.Data.Service.Quiet == 0))
 	default:
 		return s.c.getShared([]Plan{p}, 0)
@@ -147,6 +151,7 @@ func pair(p Plan, requests int, watches bool) (plans []Plan, index int) {
 	if p.Watch {
 		p.Order, p.Number = slices.Sorted(slices.Values(p.Order)), len(kinds)
 	}
+	// A Prompt run reads the data without waiting for background work.
 	if p.Number > len(kinds) || p.Number == 0 && p.Latency > 0 || p.Kind == equivalence.Prompt {
 		return []Plan{p}, 0
 	}
@@ -205,6 +210,7 @@ func (c *Check) restore(p Plan) (equivalence.Run, error) {
 
 // complete sends the requests of a run that has begun, and then calls read to read the data that they leave behind.
 func (c *Check) complete(run *equivalence.Run, p Plan, read func(*equivalence.Run)) {
+	// Aside marks these requests as not judged. Busy is the period from the first request to the last response.
 	c.Aside(func() {
 		run.Busy = Timed(func() { c.sendPlanned(p, run.Responses) })
 		time.Sleep(ShortWait)

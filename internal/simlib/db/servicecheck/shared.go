@@ -50,7 +50,7 @@ func (c *Check) computeShared(task control.SharedTask) {
 		slices.ContainsFunc(key.Plans[0].Order, func(i int) bool { return i >= len(c.Requests) }) {
 		c.Host.T.FailNow()
 	}
-	c.setReporting(control.Mute)
+	c.setReporting(control.Mute) // leaves the SQL statements of these runs out of reports
 	c.Data.SetUnread(key.Unread)
 	c.quiet = key.Quiet
 	text, err := json.Marshal(sharedResult{c.names(), c.execute(key.Plans)})

@@ -24,7 +24,7 @@ type protocol struct{ dbwire.Protocol }
 // statement's result, not its SQL. An announcement is the message that a hook sends before it runs a statement.
 func (protocol) Classify(_, reply []byte) (dbwire.ReplyClass, string) {
 	if len(reply) > 0 && reply[0] != doneReply && reply[0] != conflictReply {
-		return dbwire.Prompt, "an announcement"
+		return dbwire.Prompt, "an announcement" // A Prompt lets the client run its statement, and is never delayed.
 	}
 	return dbwire.OtherReply, "a statement"
 }
@@ -57,7 +57,9 @@ func (d *decoder) Request(data []byte, at time.Duration) {
 	}
 }
 
-// statementOf decodes a queryMessage: m[1] is the SQL, m[2] has the parameters, and m[3] is a flag.
+// statementOf decodes a queryMessage: m[1] is the SQL, m[2] has the parameters, and m[3] is a flag. sharedFlag says
+// that the statement runs in the transaction of another link. driverFlag marks a driver's own BEGIN, which may take the
+// write lock, and lockFlag a BEGIN EXCLUSIVE that the hook has added.
 func statementOf(m message, at time.Duration) *dbwire.Statement {
 	tokens := sqltext.SQLite().Tokens(bind(m[1], listOf(m[2])), nil)
 	s := &dbwire.Statement{At: at, Text: tokens.String(), Access: dbwire.AccessOf(tokens), Shared: m[3] == sharedFlag}
@@ -118,7 +120,7 @@ func (d *decoder) Reply(_ []byte, at time.Duration) {
 	if m[0] == "" || m[0] == queryMessage || m[0] == fileMessage {
 		return
 	}
-	d.InBlock = m[1] == inBlock
+	d.InBlock = m[1] == inBlock // m[1] is the link's state: within a BEGIN block, or idle.
 	if m[0] == resultMessage && d.statement != nil {
 		m.result().describe(d.statement, at)
 		d.statement = nil
@@ -132,7 +134,7 @@ func (d *decoder) Reply(_ []byte, at time.Duration) {
 // describe fills in the result of a statement.
 func (r result) describe(s *dbwire.Statement, at time.Duration) {
 	verb := strings.ToUpper(sqltext.Verb(s.Text))
-	s.Done, s.Transit = at, at-s.At-r.waited
+	s.Done, s.Transit = at, at-s.At-r.waited // Transit is the time without waiting.
 	switch {
 	case r.problem != "":
 		s.Failed, s.Cause, s.Result = true, r.cause(), sqltext.Printable("ERROR: "+r.problem)

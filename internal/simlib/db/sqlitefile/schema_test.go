@@ -50,6 +50,7 @@ func TestGeneratedSchemasAgreeWithSQLite(t *testing.T) {
 	s := openShell(t, filepath.Join(t.TempDir(), "app.db"))
 	s.run("PRAGMA synchronous = OFF; CREATE TABLE other (a)")
 	empty := s.committed()
+	// The number of seeds is 50, 500 or 10,000, depending on the level of effort.
 	for seed := range need.AtFull(need.Of(50, 500), 10000) {
 		sql := generator{rand.New(rand.NewPCG(uint64(seed), 0))}.table()
 		s.run(sql)
@@ -59,7 +60,7 @@ func TestGeneratedSchemasAgreeWithSQLite(t *testing.T) {
 		require.NoError(t, err)
 		keyIndexes := s.run("SELECT name FROM pragma_index_list('t') WHERE origin = 'pk'")
 		require.Equal(t, len(keyIndexes) == 0, tables[1].HasRowID(), sql)
-		shifted, err := image.WithShiftedRowIDs()
+		shifted, err := image.WithShiftedRowIDs() // makes the next ID of each table jump ahead
 		require.NoError(t, err)
 		s.replace(shifted)
 		require.Equal(t, rows, s.rows(), sql)
@@ -81,6 +82,7 @@ func TestOnlyTheTablesOfAModuleAreShadowTables(t *testing.T) {
 		tables, err := s.committed().Tables()
 		require.NoError(t, err)
 		for _, table := range tables {
+			// table.Owner is the virtual table to which a shadow table belongs.
 			require.Equal(t, slices.Contains(shadows, table.Name), table.Owner != "", "%s of %s", table.Name, module)
 		}
 	}

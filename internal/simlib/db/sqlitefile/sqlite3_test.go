@@ -176,7 +176,7 @@ func (g generator) changes() string {
 }
 
 func forEachDatabase(t *testing.T, test func(*testing.T, generator, shell)) {
-	for seed := range need.AtFull(need.Of(2, 8), 400) {
+	for seed := range need.AtFull(need.Of(2, 8), 400) { // 2, 8 or 400 seeds at the test levels quick, long and full
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g := generator{rand.New(rand.NewPCG(uint64(seed), 0))}
 			s := openShell(t, filepath.Join(t.TempDir(), "app.db"))

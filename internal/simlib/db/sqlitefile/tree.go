@@ -49,7 +49,7 @@ func (r *treeReader) walk(number uint32, visit func(rowID int64, record []Value)
 	if kind&isLeaf != 0 {
 		pointers = head[leafHeader:]
 	}
-	for i := be.Uint16(head[3:]); i > 0 && r.err == nil; i-- {
+	for i := be.Uint16(head[3:]); i > 0 && r.err == nil; i-- { // be is binary.BigEndian
 		var pointer, child []byte
 		pointer, pointers = r.cut(pointers, 2)
 		_, cell := r.cut(page, int(be.Uint16(pointer)))

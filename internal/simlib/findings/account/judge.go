@@ -125,6 +125,8 @@ type Ruling struct {
 
 // Judge returns the next control run for a failure, or decides it.
 func Judge(f Facts, results Results) Ruling {
+	// Each call names a suspicion, the control run that tests it, and the reason for which the failure is then set
+	// aside.
 	excuse := results.excuse
 	return cmp.Or(
 		excuse(f.Served, InNewProcess, Environment, true),
@@ -217,6 +219,8 @@ func (r Results) note(g Generated) Ruling {
 		}
 		return Ruling{Reason: note}
 	}
+	// Each call names a property of the program, the note that it may get, and the control runs that must confirm the
+	// note.
 	return cmp.Or(
 		noteIf(g.Endless, KeepsRunning, condition{Sequentially, Stands}),
 		noteIf(g.Endless, KeepsRunning, condition{Sequentially, Unclear}),

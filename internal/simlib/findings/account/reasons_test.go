@@ -21,6 +21,7 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 	require.NoError(t, err)
 	fresh, _, _ := strings.Cut(string(text), marker)
 	fresh += marker
+	// The page has one table for each Effect, which says what a run that is set aside means for the verdict.
 	for _, effect := range []Effect{Caused, Tolerated, Doubtful, Separate, Unchecked} {
 		fresh += fmt.Sprintf("\n### %s%s\n\n| reason | meaning |\n|---|---|\n",
 			strings.ToUpper(string(effect[:1])), effect[1:])

@@ -65,7 +65,8 @@ func checkHashes(module string, lines []settings.Line) (hashes []string) {
 	return hashes
 }
 
-// check is a statement that can fail a test, with the files that have it.
+// check is a statement that can fail a test, with the files that have it. A statement is a path of syntax nodes, from a
+// top-level declaration down to the statement itself, which its method node returns.
 type check struct {
 	files testSyntax
 	statement

@@ -22,7 +22,7 @@ var (
 // folder, the package's folder, for the line that has the invariant's name. Lines outside the module are left out.
 func Lines(f explore.FileFailure, module, folder string, more ...settings.Line) (lines []settings.Line) {
 	if f.Invariant && !slices.ContainsFunc(more, func(l settings.Line) bool { return l.Role == settings.Failing }) {
-		more = append(naming(module, folder, f.Key), more...)
+		more = append(linesNaming(module, folder, f.Key), more...)
 	}
 	counts := map[settings.Role]int{}
 	for _, l := range append(linesInKey(f), more...) {
@@ -58,8 +58,8 @@ func linesInKey(f explore.FileFailure) (lines []settings.Line) {
 	return lines
 }
 
-// naming returns the line of a package that states the name of an invariant, if there is exactly one.
-func naming(module, folder, invariant string) []settings.Line {
+// linesNaming returns the line of a package that states the name of an invariant, if there is exactly one.
+func linesNaming(module, folder, invariant string) []settings.Line {
 	folder, err := filepath.Rel(module, folder)
 	if err != nil {
 		return nil

@@ -26,6 +26,9 @@ var stored = map[string]string{
 }
 
 func TestReleasedKeysAreReadAndWrittenAsTheyWere(t *testing.T) {
+	// With has the servers on localhost, Races the journey, and Busy says that Rate was measured with the delays of a
+	// busy machine. Provocation describes the delays (Aims) that provoke the failure in new runs. It has figures for
+	// two scopes: delays at the same lines, and anywhere in their functions.
 	want := Config{
 		MachineModel: 4, GuestModel: 2, Servers: []Server{{"cache", "Redis 7.0.15"}},
 		With: `{"servers":["redis"]}`, Races: `{"file":"j.yaml"}`, Incident: `{"job":"j1"}`,

@@ -134,7 +134,9 @@ func newData(runStory story.Story, file explore.File) data {
 		marks[event] |= notable
 	}
 	d.Head.Anchor = none
-	if runStory.Shrunk > 0 || race.Relevant(runStory.Outcome.Trace) != nil { // otherwise it is not known what matters
+	// Without shrinking or events that are marked as relevant, it is not known what matters.
+	if runStory.Shrunk > 0 || race.Relevant(runStory.Outcome.Trace) != nil {
+		// Closest is the passing run that differs least.
 		d.Head.Anchor = markRace(race.Find(runStory.Outcome, kept, runStory.Closest), rows, marks)
 	}
 	d.columns(s, marks)
@@ -200,6 +202,7 @@ func newHead(runStory story.Story, file explore.File) head {
 		Build: strings.TrimSpace(strings.Join([]string{file.Go, file.Arch, file.Commit}, " ")),
 		Trace: file.TraceHash, Matters: runStory.Matters(), Origin: runStory.Origin(),
 		Drawn: [][2]string{}, Faults: []string{},
+		// Flips has, for each choice, the result of the run without it.
 		Source: lines.NearestFirst(runStory.Outcome, runStory.Choices, runStory.Flips),
 	}
 	for _, setting := range runStory.Outcome.Config {
@@ -207,7 +210,7 @@ func newHead(runStory story.Story, file explore.File) head {
 	}
 	for _, kind := range runStory.Outcome.Faults {
 		h.Faults = append(h.Faults, kind.Kind+": "+strconv.FormatUint(kind.Injected, 10)+" injected, "+
-			strconv.FormatUint(kind.Biting, 10)+" had an effect")
+			strconv.FormatUint(kind.Biting, 10)+" had an effect") // Biting counts the effective injections.
 	}
 	return h
 }

@@ -40,7 +40,7 @@ func Export(w io.Writer, format string, run explore.Outcome) error {
 	case "chrome":
 		err = writeChrome(w, newScene(newRows(run.Trace, run.Choices), ""))
 	case "porcupine":
-		err = writePorcupine(w, run.Judged)
+		err = writePorcupine(w, run.Judged) // the histories that were checked for linearizability
 	case "shiviz":
 		err = writeShiViz(w, newScene(newRows(run.Trace, nil), ""))
 	default:

@@ -64,6 +64,7 @@ func staleLevel() (story.Story, explore.File) {
 				Who: "g1/push", Step: 101, At: 100 * time.Millisecond,
 			},
 			Config: []explore.Setting{{Name: "workers", Value: "1"}},
+			// Biting counts the faults that have had an effect.
 			Faults: []explore.Fault{{Kind: "one-way partition", Injected: 1, Biting: 1}},
 			Trace:  r.events,
 			Choices: []trace.Choice{
@@ -85,6 +86,7 @@ func staleLevel() (story.Story, explore.File) {
 				},
 			},
 		},
+		// Loud is the number of choices that are not the default.
 		Seed: 17, Strategy: "random", Loud: 4, Replay: "windtunnel replay stale.json",
 	}
 	file := explore.File{

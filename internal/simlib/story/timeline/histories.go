@@ -43,7 +43,8 @@ func histories(o explore.Outcome, at anchors) []historyData {
 }
 
 // part is a group of a history's operations that is checked independently, such as the operations on one key. It is
-// drawn as a history of its own.
+// drawn as a history of its own. In the embedded linear.Part, Whole says that Order explains all operations, and Broken
+// is the contradiction that rules out every order.
 type part struct {
 	explore.Judged
 	linear.Part
@@ -57,10 +58,10 @@ type part struct {
 func partsOf(judged explore.Judged) []part {
 	account := linear.Explain(judged)
 	var parts []part
-	for n, of := range account.Parts {
-		p := part{Judged: judged, Part: of, name: judged.Name, operations: of.Operations}
+	for n, group := range account.Parts {
+		p := part{Judged: judged, Part: group, name: judged.Name, operations: group.Operations}
 		if len(account.Parts) > 1 {
-			first := linear.InputText(judged.Operations[of.Operations[0]])
+			first := linear.InputText(judged.Operations[group.Operations[0]])
 			p.name = fmt.Sprintf("%s, %d of %d: %s", judged.Name, n+1, len(account.Parts), first)
 		}
 		parts = append(parts, p)
@@ -78,7 +79,7 @@ func addUnexecuted(parts []part, judged explore.Judged) []part {
 	var unexecuted, all []int
 	for i, op := range judged.Operations {
 		all = append(all, i)
-		if op.Ending == trace.Refused || op.Ending == trace.Void {
+		if op.Ending == trace.Refused || op.Ending == trace.Void { // Void: no response, and no effect
 			unexecuted = append(unexecuted, i)
 		}
 	}

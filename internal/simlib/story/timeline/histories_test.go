@@ -36,9 +36,12 @@ func querying(m porcupine.Model, query func(h *check.History, pause func())) exp
 	})
 }
 
-// drawn returns the data in the timeline page of a run; historyData in history.go describes its fields. A history's
-// Marks are the moments at which operations begin, take effect and end. The page stores them as differences, and drawn
-// converts them to event numbers.
+// drawn returns the data in the timeline page of a run. A history's Marks are the moments at which operations begin,
+// take effect and end. The page stores them as differences, and drawn converts them to event numbers.
+//
+// For each operation, Call, End, Seen and Point are indexes of Marks: its call, its end, its observed effect and its
+// linearization point. Broken is the operation whose response no linearization explains, and With has the operations
+// that contradict each other.
 func drawn(t require.TestingT, o explore.Outcome) data {
 	var page bytes.Buffer
 	require.NoError(t, WritePage(&page, story.Story{Outcome: o, Strategy: "random"}, explore.File{}))
@@ -84,12 +87,12 @@ func TestLegalHistoryIsDrawnInTheOrderFound(t *testing.T) {
 	assert.Equal(t, "an order of 4 operations explains every response", h.Reason)
 	assert.Equal(t, []string{"client 3", "client 5", "client 7"}, h.Lanes)
 	assert.Equal(t, []int{2, 0, 1, 1, 0}, h.Lane)
-	assert.Equal(t, []string{"write 1", "read", "write 2", "read"}, h.ordered(), "not as they were called")
-	assert.Equal(t, none, h.Point[4], "what was refused has no place")
+	assert.Equal(t, []string{"write 1", "read", "write 2", "read"}, h.ordered(), "not the order of the calls")
+	assert.Equal(t, none, h.Point[4], "a refused operation has no linearization point")
 	assert.Equal(t, none, h.Broken)
 	assert.Empty(t, h.With)
-	assert.Less(t, h.Marks[h.Call[0]], h.Marks[h.End[0]], "it lasted for several steps")
-	assert.Equal(t, h.Marks[h.Call[2]], h.Marks[h.End[2]], "it began and ended in one step")
+	assert.Less(t, h.Marks[h.Call[0]], h.Marks[h.End[0]], "the first write lasts for several steps")
+	assert.Equal(t, h.Marks[h.Call[2]], h.Marks[h.End[2]], "the first read begins and ends in one step")
 	for n := range h.Client {
 		assert.Equal(t, "step", d.Kinds[d.Kind[h.Marks[h.Call[n]]]])
 	}
@@ -120,9 +123,10 @@ func TestIllegalHistoryIsDrawnWithItsContradiction(t *testing.T) {
 	assert.Equal(t, []string{"write 5", "read", "write 1"}, h.ordered(), "the longest order that was found")
 	assert.Equal(t, none, h.Point[3])
 	assert.Equal(t, none, h.End[2])
-	assert.Equal(t, h.Marks[h.Seen[2]], h.Marks[h.Point[2]], "its effect was seen")
+	assert.Equal(t, h.Marks[h.Seen[2]], h.Marks[h.Point[2]], "the lost write is linearized at its observed effect")
 	for _, n := range h.With {
-		assert.NotZero(t, d.Mark[h.Marks[h.Call[n]]]&int(notable), "what contradicts is not folded away")
+		// d.Mark has the flags of each event. The page does not fold a notable event away.
+		assert.NotZero(t, d.Mark[h.Marks[h.Call[n]]]&int(notable), "a conflicting operation must stay visible")
 	}
 	assert.Zero(t, d.Mark[h.Marks[h.Call[1]]]&int(notable))
 }
@@ -161,7 +165,7 @@ func TestLongHistorySaysWhatIsLeftOut(t *testing.T) {
 			h.Call(0, model.Read{}).Return(0)
 		}
 	})
-	o.Judged = append(o.Judged, o.Judged[0])
+	o.Judged = append(o.Judged, o.Judged[0]) // the histories that were checked for linearizability
 	all := drawn(t, o).Histories
 	require.Len(t, all, 2)
 	assert.Len(t, all[0].Client, maxOperations)
@@ -245,7 +249,7 @@ func TestPointsLieWithinTheirBarsInTheOrderFound(t *testing.T) {
 		last := none
 		for _, mark := range point[1:] {
 			if mark != 0 {
-				require.Greater(t, mark, last, "an order goes forward")
+				require.Greater(t, mark, last, "the linearization points must follow the order")
 				last = mark
 			}
 		}

@@ -55,7 +55,8 @@ const (
 	ended
 )
 
-// layOut returns the columns of a part, which is what the page draws as one history.
+// layOut returns the columns of a part, a group of operations that is checked independently and that the page draws as
+// one history. at finds the event of the trace that belongs to a moment of the history.
 func (p *part) layOut(at anchors) historyData {
 	h := historyData{Name: p.name, Lanes: []string{}, Texts: []string{}, Broken: none, With: []int{}}
 	h.Verdict, h.Reason = p.verdict()
@@ -101,7 +102,8 @@ func (p *part) layOut(at anchors) historyData {
 	return h
 }
 
-// setContradiction sets the operations that contradict each other.
+// setContradiction sets the operations that contradict each other. p.Broken, if set, has the operation that no
+// linearization explains, and the operations that it conflicts with (With).
 func (h *historyData) setContradiction(p *part, place map[int]int) {
 	first, with := none, p.denied
 	if p.Broken != nil {

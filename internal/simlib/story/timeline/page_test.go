@@ -72,7 +72,7 @@ func TestPageHoldsTheRunAsData(t *testing.T) {
 	assert.Equal(t, "no push under REJECT", d.Head.Key)
 	assert.Equal(t, "windtunnel replay stale.json", d.Head.Replay)
 	assert.Equal(t, trace.Fail, events[d.Head.Failed].Kind)
-	assert.Equal(t, "g1/push", d.Lanes[d.Lane[d.Head.Failed]].Name, "the failure stands where it happened")
+	assert.Equal(t, "g1/push", d.Lanes[d.Lane[d.Head.Failed]].Name, "the failure is in the failing task's lane")
 }
 
 // A scene is the layout of a run. A span in it is a time in which a fault lasts, or a node is down or paused.
@@ -85,20 +85,20 @@ func TestSceneHasSpansWithTheirAffectedNodes(t *testing.T) {
 		}
 		return list
 	}
-	type lasts struct {
+	type spanText struct {
 		kind     spanKind
 		nodes    string
 		from, to string
 	}
-	var all []lasts
+	var all []spanText
 	for _, p := range s.spans {
 		to := "the end"
 		if p.to != none {
 			to = s.events[p.to].Text
 		}
-		all = append(all, lasts{p.kind, strings.Join(names(p.nodes), " "), s.events[p.from].Text, to})
+		all = append(all, spanText{p.kind, strings.Join(names(p.nodes), " "), s.events[p.from].Text, to})
 	}
-	assert.Equal(t, []lasts{
+	assert.Equal(t, []spanText{
 		{
 			fault, "w1", "begins: one-way partition: w1 > others, +10ms to +40ms",
 			"ends: one-way partition: w1 > others, +10ms to +40ms",
@@ -107,14 +107,14 @@ func TestSceneHasSpansWithTheirAffectedNodes(t *testing.T) {
 		{paused, "m1", "pause", "resume"},
 	}, all)
 	require.Len(t, s.clocks, 2)
-	assert.Equal(t, int64(10e9), int64(s.clocks[1].offset), "a drift begins where the clock stands")
+	assert.Equal(t, int64(10e9), int64(s.clocks[1].offset), "a drift starts from the clock's current offset")
 	assert.Equal(t, int64(-500), s.clocks[1].wallPPM)
 
 	require.Len(t, s.messages, 3)
 	assert.False(t, s.messages[0].lost)
 	assert.True(t, s.messages[1].lost)
-	assert.Equal(t, "m1", s.lanes[s.laneOf[s.messages[1].end]].name, "a loss is drawn at who waits for it")
-	assert.Equal(t, none, s.messages[2].end, "it was still under way")
+	assert.Equal(t, "m1", s.lanes[s.laneOf[s.messages[1].end]].name, "a loss is drawn at the receiver")
+	assert.Equal(t, none, s.messages[2].end, "the message was still in flight when the run ended")
 }
 
 func TestScriptedFaultsLastUntilTheyAreUndone(t *testing.T) {
@@ -129,7 +129,7 @@ func TestScriptedFaultsLastUntilTheyAreUndone(t *testing.T) {
 		r.add(i+1, "world", trace.Fault, 0, text)
 	}
 	s := newScene(newRows(r.events, nil), "")
-	require.Len(t, s.spans, 4, "a cut does not last")
+	require.Len(t, s.spans, 4, "a cut has no duration, so it has no span")
 	ends := map[string]int{}
 	for _, p := range s.spans {
 		ends[p.text] = none
@@ -141,7 +141,7 @@ func TestScriptedFaultsLastUntilTheyAreUndone(t *testing.T) {
 		"partition [a] | [b c]": 5, "hold a>b": 4, "partition: c | others, +1s to +9s": 5,
 		"loss: all links, +1s to +2s": none,
 	}, ends)
-	assert.Equal(t, []int{0, 1, 2}, s.spans[3].nodes, "who is not named is befallen, and the world is not")
+	assert.Equal(t, []int{0, 1, 2}, s.spans[3].nodes, "a fault that names no node affects all nodes")
 }
 
 func TestCausesStayWithinTheirWorld(t *testing.T) {
@@ -152,7 +152,7 @@ func TestCausesStayWithinTheirWorld(t *testing.T) {
 	second.add(1, "b#1/main", trace.Note, 1, "second")
 	s := newScene(newRows(slices.Concat(first.events, second.events), nil), "")
 	assert.Equal(t, []int{none, 0, none, 2}, s.cause)
-	assert.Equal(t, []string{"a", "b"}, s.nodes, "a restart is no node of its own")
+	assert.Equal(t, []string{"a", "b"}, s.nodes, "a restarted node must not count as a new node")
 }
 
 // Folding hides the events that are not marked as notable.
@@ -178,9 +178,9 @@ func TestFoldingKeepsWhatLedToTheFailureAndWhatIsRare(t *testing.T) {
 		assert.Equal(t, slices.Contains([]uint64{boot, wakes, step, step + 1}, rows[i].ID), m&inCausalPast != 0)
 	}
 	assert.Less(t, shown, 30)
-	assert.NotZero(t, marks[1]&notable, "what is noted once")
-	assert.Equal(t, relevantChoice|notable, marks[len(marks)-2], "a choice that the file names")
-	assert.Zero(t, marks[len(marks)-3], "the file has another answer")
+	assert.NotZero(t, marks[1]&notable, "an event that occurs only once is notable")
+	assert.Equal(t, relevantChoice|notable, marks[len(marks)-2], "a choice in the failure file is relevant")
+	assert.Zero(t, marks[len(marks)-3], "a choice whose answer differs from the failure file has no mark")
 }
 
 func TestPageLoadsNoExternalResources(t *testing.T) {
@@ -189,17 +189,17 @@ func TestPageLoadsNoExternalResources(t *testing.T) {
 		assert.NotContains(t, text, outside)
 	}
 	assert.Contains(t, text, "default-src 'none'")
-	assert.NotRegexp(t, regexp.MustCompile(`\{\{\w+\}\}`), text, "a place that nothing filled")
-	assert.Equal(t, 2, strings.Count(text, "</script>"), "no text of a trace ends a script")
-	assert.Contains(t, text, "pushed &lt;/script&gt; 2 windows", "the story, for who has no scripts")
+	assert.NotRegexp(t, regexp.MustCompile(`\{\{\w+\}\}`), text, "a placeholder was not replaced")
+	assert.Equal(t, 2, strings.Count(text, "</script>"), "text from a trace must not close a script")
+	assert.Contains(t, text, "pushed &lt;/script&gt; 2 windows", "the story must be readable without scripts")
 	files, err := assets.ReadDir("assets")
 	require.NoError(t, err)
 	for _, script := range files {
 		if strings.HasSuffix(script.Name(), ".js") {
-			assert.Contains(t, scripts[:], script.Name(), "a script that no page has")
+			assert.Contains(t, scripts[:], script.Name(), "the page does not include this script")
 		}
 	}
-	assert.Equal(t, text, page(t), "one failure, one page")
+	assert.Equal(t, text, page(t), "the same failure must give the same page")
 }
 
 func TestNoPageWithoutAFailureOrATrace(t *testing.T) {
@@ -223,18 +223,19 @@ func (full) Write([]byte) (int, error) { return 0, errFull }
 func TestScriptsLookUpOnlyElementIDsThatExist(t *testing.T) {
 	text, err := assets.ReadFile("assets/page.html")
 	require.NoError(t, err)
-	query, question := regexp.MustCompile(`(?:getElementById|byID)\("(\w+)"\)`), 0
+	query, lookups := regexp.MustCompile(`(?:getElementById|byID)\("(\w+)"\)`), 0
 	for _, name := range scripts {
 		script, err := assets.ReadFile("assets/" + name)
 		require.NoError(t, err)
 		for _, match := range query.FindAllSubmatch(script, -1) {
-			assert.Contains(t, string(text), ` id="`+string(match[1])+`"`, "%s asks for it", name)
-			question++
+			assert.Contains(t, string(text), ` id="`+string(match[1])+`"`, "%s looks up this ID", name)
+			lookups++
 		}
 	}
-	assert.NotZero(t, question)
+	assert.NotZero(t, lookups)
 }
 
+// Head.Anchor is the event at which the failure shows in the view of the selected events, or none without that view.
 func TestOnlyThePageOfAShrunkFailureOpensOnItsSelectedEvents(t *testing.T) {
 	described, file := staleLevel()
 	require.Equal(t, none, newData(described, file).Head.Anchor)

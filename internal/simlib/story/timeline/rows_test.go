@@ -37,7 +37,7 @@ func TestChoicesAreDrawnBetweenTheirCauseAndTheirEffect(t *testing.T) {
 				events = append(events, r.Event)
 			}
 			if i > 0 && r.ID > 1 {
-				assert.GreaterOrEqual(t, r.At, rows[i-1].At, "time goes on")
+				assert.GreaterOrEqual(t, r.At, rows[i-1].At, "time never goes back")
 			}
 		}
 		require.Equal(t, slices.Concat(worlds...), events, "the events are as they were")
@@ -45,7 +45,7 @@ func TestChoicesAreDrawnBetweenTheirCauseAndTheirEffect(t *testing.T) {
 		for _, c := range choices {
 			at, shown := found[c.Answer]
 			first := slices.IndexFunc(worlds[c.World], func(e trace.Event) bool { return e.At >= c.At })
-			require.Equal(t, first >= 0, shown, "its time came")
+			require.Equal(t, first >= 0, shown, "a choice is shown if the run has reached its time")
 			if !shown {
 				continue
 			}

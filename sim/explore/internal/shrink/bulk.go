@@ -10,7 +10,7 @@ import (
 // into bulkParts ranges.
 const (
 	bulkAbove = 4096
-	bulkUntil = earlyAbove
+	bulkUntil = earlyAbove // 128 choices
 	bulkParts = 16
 )
 

@@ -36,6 +36,8 @@ func (s *search) randomAfter(step uint64, environment schedule, first int) bool 
 	choosers := make([]choice.Chooser, min(s.Parallel, lateSeeds-first+1))
 	fixed := environment.byKey()
 	for i := range choosers {
+		// Each chooser replays the environment. It makes default choices until the step, and then random ones from
+		// s.Fresh.
 		choosers[i] = steps.NewSwitch(choice.NewReplayer(fixed, nil), step, choice.NewReplayer(fixed, s.Fresh(first+i)))
 	}
 	found, ok := s.firstSmaller(choosers, len(s.best))

@@ -54,7 +54,7 @@ func (p *player) Schedule() (choice.Schedule, bool) {
 	return choice.Schedule{Answers: p.schedule.byKey()}, true
 }
 
-// Answered implements choice.Scheduled.
+// Answered implements choice.Scheduled. It records the answer that a run in another process has given to a question.
 func (p *player) Answered(c choice.Choice, answer int) {
 	p.count++
 	if at, found := p.find(c); found && p.schedule[at].answer == answer {

@@ -5,13 +5,13 @@ import "strings"
 // renameTasks tries to remove the remaining random numbers of a failing run, in case they only generate names. The
 // choices of a run belong to named streams, such as "pick g1#0/push", and those names may contain the generated name of
 // a job. A job with another name may fail in the same way, if the choices are moved to the streams with its new name.
-// renameTasks reports whether such a run fails.
+// renameTasks reports whether such a run fails. s.best has the choices of the smallest failing run so far.
 func (s *search) renameTasks() bool {
 	left := s.best.where(func(e entry) bool { return e.stream.kind != seed })
 	if len(left) == len(s.best) || s.spent() {
 		return false
 	}
-	run := newObserver(left)
+	run := newObserver(left) // replays these choices, and records the streams that the run uses
 	s.Run(run)
 	s.runs++
 	var candidates []schedule

@@ -60,7 +60,7 @@ func Minimize(p Problem) Minimum {
 // search is the state of a search.
 type search struct {
 	Problem
-	streams streams
+	streams streams // the sequences of choices that the schedules have, by name
 	best    schedule
 	runs    int
 	others  map[uint64]Result // results of schedules that do not fail like the original, by identity

@@ -26,7 +26,7 @@ func (j *judge) checkSilence(rule string, after float64) {
 }
 
 // checkStop requires that the load ends in time after a complete result, a signal or a cancellation. The limit is
-// longer if an outage interferes.
+// longer if an outage interferes; Plan.Calm is the time at which the last fault ends.
 func (j *judge) checkStop() {
 	const confirmed = "load ends 35 s after a confirmed stop"
 	if j.hasEnded() && j.result.Complete {
@@ -59,6 +59,8 @@ func (j *judge) checkAbort() {
 		at := j.Log[0].At + j.Plan.WarmUp + abortDelay
 		for crossedFor := 0.0; crossedFor <= shownWithin && at < j.Ended; at += step {
 			crossedFor += step
+			// truthOf bounds the threshold's figure from the target's log. Requests that end after settled may have
+			// been interrupted.
 			if j.truthOf(t, view{until: at, settled: at - step}).canHold() {
 				crossedFor = 0
 			}

@@ -12,6 +12,7 @@ import (
 // even a short fault may have an effect.
 func (j *judge) freeFor(f plan.Fault) float64 {
 	role, free := plan.RoleOf(f.Node), 10.0
+	// A Deaf node receives nothing, and the packets of a Mute node are dropped.
 	isOfLink := f.Kind == plan.Split || f.Kind == plan.Deaf || f.Kind == plan.Mute
 	switch {
 	case j.sendsLoad(f) && (f.EndsProcess() || f.Kind == plan.Stall), f.Kind == plan.SlowDisk,
@@ -26,8 +27,8 @@ func (j *judge) freeFor(f plan.Fault) float64 {
 		free -= 3
 	}
 	first := j.Plan.Workflows[0].Lasts
-	waits := j.Plan.Has(func(w plan.Workflow) bool { return w.After })
-	if f.At < 2 || waits && f.At < first+6 && f.End() > first-2 { // a workflow is being dispatched
+	waits := j.Plan.Has(func(w plan.Workflow) bool { return w.After }) // After: it waits for the first workflow
+	if f.At < 2 || waits && f.At < first+6 && f.End() > first-2 {      // a workflow is being dispatched
 		return min(free, 5)
 	}
 	return free
@@ -35,6 +36,7 @@ func (j *judge) freeFor(f plan.Fault) float64 {
 
 // checkOutage requires a verdict and a complete result from a run that has no outage, or one short outage.
 func (j *judge) checkOutage() {
+	// j.Log has the requests that the target has received, and j.Code is the exit code of `windtunnel run`.
 	outages, r := j.outages(), j.result
 	_, isStopped := j.stop()
 	if len(outages) > 1 || len(outages) == 1 && outages[0].Lasts > j.freeFor(outages[0]) ||
@@ -67,6 +69,7 @@ func (j *judge) outlastsCancellation(f plan.Fault) bool {
 func (j *judge) checkRecovery() {
 	const takeover = 18 // seconds until another worker runs the load of a lost worker
 	w, state := j.Plan.Workflows[0], j.result.State
+	// j.Done has the user's actions. With Plan.Degrade, no other worker takes over lost load.
 	if len(j.Done) > 0 || w.Rate == 0 || j.Plan.Degrade || j.hasPool() || len(j.Log) == 0 ||
 		state != "COMPLETED" && state != "PARTIAL" {
 		return

@@ -71,6 +71,7 @@ func (j *judge) truthOf(t plan.Threshold, v view) truth {
 	from, until := j.warmUpEnd()
 	for _, r := range j.Log {
 		term, counts := termOf(t, r)
+		// The default threshold limits the error rate of the requests that no other threshold on errors covers.
 		if !counts || r.At > v.until || r.At < from || t.Figure == defaultFigure && j.isLimited(r) {
 			continue
 		}
@@ -104,7 +105,7 @@ func (j *judge) constantOf(t plan.Threshold) (low, high float64) {
 		return -0.5, -0.5
 	case "rate":
 		w := j.Plan.Workflows[t.Workflow[0]-'a']
-		if !w.After {
+		if !w.After { // a workflow that waits for another one has no warm-up to subtract
 			w.Lasts -= j.Plan.WarmUp
 		}
 		if j.result.State != "COMPLETED" { // The load was due for a shorter time.

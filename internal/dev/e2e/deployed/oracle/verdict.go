@@ -44,6 +44,10 @@ func (j *judge) checkEnd() {
 }
 
 // checkPass checks that the target's log justifies an exit code of 0.
+//
+// truthOf returns what the log says about a threshold, given a view that selects the requests. It expresses the
+// threshold as a sum over the requests that must be below 0, and gives the bounds of that sum (low and high), and the
+// numbers of requests that may count (possible) and that do count (certain).
 func (j *judge) checkPass() {
 	if j.Code != 0 {
 		return

@@ -46,7 +46,8 @@ func (p *Plan) String() string {
 	return string(data)
 }
 
-// faultsOf returns the kinds of faults that can hit a role.
+// faultsOf returns the kinds of faults that can hit a role. Split is a partition in both directions. A Deaf node
+// receives nothing, and the packets of a Mute node are dropped.
 func faultsOf(role Role) []FaultKind {
 	switch role {
 	case Gate:
@@ -71,6 +72,8 @@ func (p *Plan) Validate() error {
 			return errors.New("a function has no retries, and no checks of a body")
 		}
 	}
+	// An episode is a period in which the target misbehaves. Moves redirects, and Garbles reports an error in the body
+	// of a successful response.
 	for _, e := range p.Episodes {
 		if !slices.Contains([]Behavior{Slow, Fails, Busy, Garbles, Moves, Hangs, Drops, Crashes}, e.Target) {
 			return fmt.Errorf("the target has no behavior %q", e.Target)
@@ -80,6 +83,7 @@ func (p *Plan) Validate() error {
 		if !slices.Contains([]Verb{Interrupt, Terminate, Cancel, Pause, Resume, SetRate}, a.Do) {
 			return fmt.Errorf("there is no action %q", a.Do)
 		}
+		// A Local plan has no cluster: the command sends the load itself.
 		if p.Local && a.Do != Interrupt && a.Do != Terminate || a.Do == SetRate && p.Workflows[0].Rate == 0 {
 			return fmt.Errorf("the action %q does not apply to this job", a.Do)
 		}

@@ -20,6 +20,7 @@ func (p *Plan) Job(target string) string {
 	line(p.AcceptLost, "accept_lost: true")
 	requires := len(p.Thresholds) > 0 && !p.FindRate
 	line(requires || p.Lenient, "thresholds:")
+	// A lenient job gets a verdict although requests or reports are late.
 	line(p.Lenient, "  send_lag_p99: 1m\n  not_started: 100%%\n  unwindowed: 100%%")
 	line(requires, "  require:")
 	for _, t := range p.Thresholds {
@@ -33,8 +34,8 @@ func (p *Plan) Job(target string) string {
 		line(w.Lasts > 0, "    duration: %vs", w.Lasts)
 		line(w.Iterations > 0, "    iterations: %d", w.Iterations)
 		line(w.Pause > 0, "    pause: %vs", w.Pause)
-		line(w.After, "    after: [a]")
-		line(w.Function, "    function: %s", NameOf(i))
+		line(w.After, "    after: [a]")                 // it waits for the first workflow
+		line(w.Function, "    function: %s", NameOf(i)) // it runs a Go function in place of plain requests
 		line(w.Check != "", "    checks: {%s: %s}", w.Check, checks()[w.Check])
 		line(i == 0 && p.Has(func(w Workflow) bool { return w.NeedsValue }), "    provide: {token: {json: /token}}")
 		line(!w.Function && len(w.Steps) == 0, "    http: %s", w.request(NameOf(i), 0))
@@ -72,7 +73,7 @@ func (w Workflow) request(name string, step int) string {
 
 // String returns the threshold as a job file has it.
 func (t Threshold) String() string {
-	text := t.Figure
+	text := t.Figure // the metric, such as "p95"
 	switch {
 	case t.Step != "":
 		text += "{step:" + t.Step + "}"

@@ -27,7 +27,7 @@ func TestWrittenAndVariedPlansGiveValidJobFiles(t *testing.T) {
 			_, err := jobfile.Parse("job.yaml", []byte(v.Job("http://test")))
 			require.NoError(t, err, v.Job("http://test"))
 		}
-		require.Equal(t, before, p.String(), "Vary has changed its plan")
+		require.Equal(t, before, p.String(), "Vary must not change the original plan")
 	}
 }
 

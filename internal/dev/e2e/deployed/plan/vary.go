@@ -77,7 +77,7 @@ func addFault(p *Plan, r *rand.Rand) {
 func (p *Plan) drawFault(node string, r *rand.Rand) Fault {
 	f := Fault{Kind: pick(r, faultsOf(RoleOf(node))...), Node: node, At: p.moment(r), Lasts: outageLength(r)}
 	if f.Kind == Clock || f.Kind == PowerCut && r.IntN(2) == 0 {
-		f.Ahead = pick(r, -300, -20, -3, 3, 20, 300.0)
+		f.Ahead = pick(r, -300, -20, -3, 3, 20, 300.0) // the error of the node's wall clock, in seconds
 	}
 	return f
 }
@@ -124,7 +124,7 @@ func changeLoad(p *Plan, r *rand.Rand) {
 	switch w := &p.Workflows[r.IntN(len(p.Workflows))]; {
 	case w.Iterations > 0 || w.Connections > 0:
 	case r.IntN(2) == 0 && !w.Function && !p.Has(func(w Workflow) bool { return w.NeedsValue }):
-		w.Steps = pick(r, []float64{0.3, 0}, []float64{2, 0}, []float64{0, 1})
+		w.Steps = pick(r, []float64{0.3, 0}, []float64{2, 0}, []float64{0, 1}) // the pause after each step
 	case p.FindRate:
 	case w.Rate > 0:
 		w.Rate, w.Users, w.Pause = 0, 4, 0.7
@@ -155,6 +155,6 @@ func changeSetting(p *Plan, r *rand.Rand) {
 	case setting == 1:
 		p.Standby = !p.Standby
 	default:
-		p.Degrade = !p.Degrade
+		p.Degrade = !p.Degrade // with Degrade, no other worker takes over lost load
 	}
 }

@@ -1,5 +1,8 @@
 // All that is specific to amd64: the gate (the only page whose system calls reach the kernel), registers, and the
 // instructions that would reveal the real machine.
+//
+// KERNEL makes a real system call. c->a has the arguments of an intercepted call c. world is the memory that the guest
+// shares with the host, and self is the current thread. OWN(fd) is a descriptor of this library, not of the program.
 #ifdef __x86_64__
 #include "trap.h"
 

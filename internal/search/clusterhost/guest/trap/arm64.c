@@ -145,6 +145,7 @@ long clone_thread(const struct call *c, long flags, struct thread_start start) {
 	return clone_at(SYS_clone, flags, b, 0, c->a[4]);
 }
 
+// end_turn_and_exit hands control to the host, by a write to the descriptor TURN_FD, and ends the thread.
 void end_turn_and_exit(void) {
 	void *code = in_gate(gate_exit);
 	register long x8 __asm__("x8") = SYS_write, x0 __asm__("x0") = OWN(TURN_FD), x1 __asm__("x1") = (long)"";
@@ -174,6 +175,7 @@ void redirect_function(uint8_t *code, uint8_t room[JUMP_SIZE], void *to) {
 
 // ---- Spin loops
 
+// is_near_pause reports whether a thread is near an instruction that marks a spin loop.
 bool is_near_pause(const ucontext_t *context) {
 	enum { REACH = 32 };
 	const uint32_t yields = 0xd503203f, isb = 0xd5033fdf;
@@ -192,6 +194,7 @@ bool has_same_registers(const mcontext_t *a, const mcontext_t *b) { return !memc
 // done for known servers, whose builds for arm64 may take their time from there.
 void catch_instructions(bool on) {
 	long error = KERNEL(prctl, PR_SET_TSC, on ? PR_TSC_SIGSEGV : PR_TSC_ENABLE);
+	// world is the memory that the guest shares with the host. Its field lacks reports what this machine cannot do.
 	if (error && on && world->catches_instructions) world->lacks |= NO_COUNTER_FAULT;
 }
 

@@ -24,7 +24,7 @@ CALL(splice, -EINVAL)
 CALL(tee, -EINVAL)
 CALL(vmsplice, -EINVAL)
 
-// ---- Descriptors
+// ---- Descriptors. set_kind records how calls on a new descriptor are simulated.
 DELAYED(close, FILE_OPERATIONS, close_descriptor(A(0)))
 CALL(close_range, close_descriptors(A(0), A(1), A(2)))
 CALL(dup, duplicate_descriptor(c))
@@ -104,7 +104,7 @@ CALL(sync, (sync_disk(), 0))
 CALL(sync_file_range, check_descriptor(A(0))) // It promises nothing.
 CALL(msync, sync_memory(A(0), A(1), A(2)))
 
-// ---- Attributes of files
+// ---- Attributes of files. at, by_name, by_link and by_descriptor name the file, and "extended" stands for xattr.
 CALL(fchmod, change_mode(by_descriptor(A(0)), A(1)))
 CALL(fchmodat, change_mode(at(A(0), A(1), 0), A(2)))
 CALL(fchmodat2, change_mode(at(A(0), A(1), A(3)), A(2)))
@@ -124,7 +124,7 @@ CALL(listxattr, read_extended(by_name(A(0)), c->a, true))
 CALL(llistxattr, read_extended(by_link(A(0)), c->a, true))
 CALL(flistxattr, read_extended(by_descriptor(A(0)), c->a, true))
 
-// ---- The user
+// ---- The user. put_ids stores GUEST_USER through pointer arguments. keep_ids succeeds only if no ID would change.
 CALL(getuid, GUEST_USER)
 CALL(geteuid, GUEST_USER)
 CALL(getgid, GUEST_USER)

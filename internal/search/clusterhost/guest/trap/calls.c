@@ -1,4 +1,5 @@
-// The dispatch of a system call to its row of call_table.h.
+// The dispatch of a system call to its row of call_table.h. world is the memory that the guest shares with the host,
+// and KERNEL makes a real system call.
 #include "calls.h"
 
 #include <sched.h>
@@ -74,7 +75,7 @@ static long refuse_unknown(long number) {
 #define DELAYED(name, class, result) case SYS_##name: await_delay(class); return result;
 
 long handle_call(struct call *c) {
-	note_call(c->number);
+	note_call(c->number); // makes a task yield if it keeps making calls without waiting
 	switch (c->number) {
 #include "call_table.h"
 	}

@@ -9,6 +9,8 @@
 
 unsigned clock_reads; // the number of clock readings since the latest system call
 
+// world is the memory that the guest shares with the host; world->now is the virtual time.
+
 // skew_of returns by how many ns a clock is ahead of the virtual time. Only the node's wall clocks can be wrong.
 static int64_t skew_of(int clock) {
 	return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI ? world->skew : 0;
@@ -94,6 +96,7 @@ void patch_vdso(void) {
 	KERNEL(mprotect, base, size, PROT_READ | PROT_EXEC);
 }
 
+// sleep_until lets other threads run (park) until the virtual time end, or until a signal interrupts the call c.
 static long sleep_until(struct call *c, int64_t end, struct timespec *left) {
 	if (end <= world->now) yield();
 	while (world->now < end) {

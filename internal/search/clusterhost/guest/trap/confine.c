@@ -71,7 +71,8 @@ static uintptr_t fixed_loader(void) {
 }
 
 // keep_loader_in_place is called before execve. It lowers the stack limit to MAX_STACK, so that the next program has
-// the dynamic loader at the address that the filter expects.
+// the dynamic loader at the address that the filter expects. That is not needed with HAS_DISPATCH, where the kernel's
+// syscall user dispatch catches the calls instead of the filter.
 void keep_loader_in_place(void) {
 	struct rlimit stack;
 	if (HAS_DISPATCH || KERNEL(prlimit64, 0, RLIMIT_STACK, NULL, &stack) || stack.rlim_cur <= MAX_STACK) return;

@@ -1,5 +1,8 @@
 // This file handles a guest's calls of fcntl and ioctl. Only requests that neither wait nor reveal the real machine are
 // passed to the kernel.
+//
+// c->a has the arguments of a call, and pass makes the call for real. refuse_call reports an unsupported call, and
+// returns its error. The kinds of descriptors end with PIPE, UNIX and SIMULATED (a simulated socket), in that order.
 #include "trap.h"
 
 #include <linux/fs.h>

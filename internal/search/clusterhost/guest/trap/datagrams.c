@@ -1,4 +1,7 @@
 // What a program sees of a UDP or a netlink socket. The host routes the datagrams; see udp_linux.go.
+//
+// submit sends a request to the host and waits for its result; add_request and await_result are those two steps. The
+// unread datagrams of a socket are in its inbox, from s->begin to s->end.
 #include "trap.h"
 
 #include <netinet/in.h>

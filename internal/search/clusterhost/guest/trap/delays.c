@@ -1,6 +1,6 @@
 // Computing takes no virtual time, so nothing would happen between two system calls of a task (a thread or process of
 // the guest). Therefore the search may delay a task before a call. The task asks the host, which responds by setting
-// the task's deadline.
+// the task's deadline. self is the current task, and world is the memory that the guest shares with the host.
 #include "trap.h"
 
 #include <dlfcn.h>
@@ -19,7 +19,7 @@ static void ask_host(void) {
 void await_commit(void) {
 	if (!served || !served->reports_commit) return;
 	served->reports_commit = false;
-	self->commits_for = served - world->network.sockets + 1;
+	self->commits_for = served - world->network.sockets + 1; // 1 plus the slot of the connection
 	ask_host();
 }
 

@@ -1,5 +1,8 @@
 // What this library, which is loaded into each process of a guest, knows of the process's file descriptors. fork copies
 // the table. After execve, and for a descriptor that has come over a unix socket, the first use fills in the entry.
+//
+// world is the memory that the guest shares with the host. KERNEL makes a real system call, and pass makes the guest's
+// caught call for real. The note_ functions wake the tasks that may wait for the change.
 #include "trap.h"
 
 #include <linux/close_range.h>

@@ -1,5 +1,8 @@
 // The memory that a guest's simulated disk shares with the host: the records of the guest's changes, and the faults
 // that the host has set.
+//
+// KERNEL makes a real system call, which is not intercepted, and OWN returns a descriptor that this library keeps for
+// itself. A disk is unrecorded if a power cut loses none of its data, so that the host needs no records.
 #include "disk.h"
 
 #include <poll.h>
@@ -79,7 +82,8 @@ static void describe_operation(const char *what, int fd) {
 }
 
 // begin_operation counts a moment at which the power may fail, and returns its number. A report describes the operation
-// as what, such as "a write to ", followed by the name of the file.
+// as what, such as "a write to ", followed by the name of the file. The power fails at the operation with the number
+// disk->cut_at: after its effect if disk->cut_after is set, and otherwise before.
 uint64_t begin_operation(const char *what, int fd) {
 	if (++disk->operations != disk->cut_at) return disk->operations;
 	describe_operation(what, fd);

@@ -19,16 +19,22 @@
 #define WHOLE_FILE (1ULL << 62) // as the length in a record: all of the file
 
 // disk.c
+//
+// The state of the disk, in memory that is shared with the host; see layout.h.
 extern struct disk *disk;
 extern struct guest_disk *guest_disk;
 static inline int64_t wall_time(void) { return world->now + world->skew; }
+// record and record_from_file tell the host of a change, and await_host waits until the host has read all records.
 void record(struct record r, const char *name, const char *second, const void *data);
 void record_from_file(const struct shown_file *file, int fd, uint64_t offset, uint64_t length);
 void await_host(void);
+// begin_operation counts a moment at which the power may fail, and returns its number.
 // Values of begin_operation's fd that are not descriptors: the operation is on first_path, or on no file.
 // FIRST_PATH is also the fd of a path that names no descriptor.
 enum { FIRST_PATH = -1, NO_FILE = -2 };
 uint64_t begin_operation(const char *what, int fd);
+// check_power is called when an operation has had its effect. end_change ends an operation during which no other task
+// has run, and returns its result.
 void check_power(uint64_t operation);
 long end_change(long result);
 void delay(int64_t duration);
@@ -71,30 +77,34 @@ struct path {
 #define OWN_DESCRIPTORS "/proc/self/fd" // The kernel's name for this folder has the real ID of the process.
 
 extern struct path first_path, second_path;
+// These resolve a path or a descriptor into p. In all of this file, text is a path of the guest, and base the
+// descriptor of the folder at which it begins if it is relative.
 long find_path(struct path *p, int base, const char *text, enum last_link last);
 long find_existing(struct path *p, int base, const char *text, enum last_link last);
 long find_open(struct path *p, int fd);
 long find_target(struct path *p, int base, const char *text, int flags);
+// These return the guest's absolute path of a file, the path for a call that changes it on the disk, and the real path
+// from which it is read.
 const char *name_of(struct path *p);
 const char *on_disk(struct path *p);
 const char *on_machine(struct path *p);
 long real_path_of(int fd, char into[PATH_MAX]);
-const char *guest_name(const char *real, enum layer *layer);
-const char *rest_below(const char *path, const char *folder);
+const char *guest_name(const char *real, enum layer *layer); // the guest's path for a real path
+const char *rest_below(const char *path, const char *folder); // what follows folder in path, or NULL
 
 // The folder of the test is read through a descriptor, because the user of guests may not enter the folders above it.
 #define TEST_FOLDER "/proc/self/fd/1007"
 _Static_assert(OWN(TEST_FOLDER_FD) == 1007, "TEST_FOLDER names it");
 
-long look_below(struct path *p, bool follows);
-bool is_of_kernel(const char *name);
-bool is_listed_from_machine(const char *name);
-bool is_hidden_in_test(const char *name);
-int number_in(const char *name);
+long look_below(struct path *p, bool follows); // looks in the lower layers for a path that the disk lacks
+bool is_of_kernel(const char *name); // the name is in one of the kernel's file systems
+bool is_listed_from_machine(const char *name); // a listing of this folder includes the real machine's files
+bool is_hidden_in_test(const char *name); // only some copies of the test's folder have this name
+int number_in(const char *name); // parses a name as a small number, or returns -1
 long open_in_library(const char *name, int flags);
-long prepare_folder(struct path *p);
+long prepare_folder(struct path *p); // makes sure that the disk has the folder of p
 long copy_to_disk(struct path *p);
-mode_t covered_type(struct path *p);
+mode_t covered_type(struct path *p); // the type of the lower layer's file that p hides, or 0
 // A whiteout marks a name as removed, so that the file of that name in a lower layer stays hidden.
 void add_whiteout(const char *name);
 bool has_whiteout(const char *folder, const char *name);
@@ -106,11 +116,11 @@ struct shown_file *shown_file(uint64_t device, uint64_t inode, bool has_name);
 struct shown_file *shown_file_of(const struct stat *status);
 struct shown_file *show_new_file(const struct stat *status);
 void touch(struct shown_file *file);
-void touch_status(const struct stat *status);
+void touch_status(const struct stat *status); // notes that the attributes or names of a file have changed
 int64_t modified_time(const struct stat *status, enum layer layer);
 long get_status(int base, const char *text, struct stat *into, int flags);
 long get_extended_status(int base, const char *text, int flags, void *into);
-long get_file_system(long error, void *into);
+long get_file_system(long error, void *into); // statfs; error is the result of looking for the file
 long check_access(int base, const char *text, int mode, int flags);
 
 // file_open.c
@@ -118,7 +128,7 @@ long check_access(int base, const char *text, int mode, int flags);
 enum { EMULATES_DSYNC = 1, EMULATES_SYNC = 2, EMULATES_DIRECT = 4 };
 struct open_file *file_of(int fd);
 static inline bool is_disk_file(const struct open_file *f) { return f->layer == IN_DISK && f->is_regular; }
-long note_failure(long error, const char *text, bool writes);
+long note_failure(long error, const char *text, bool writes); // keeps the path for the host's messages
 long open_path(struct call *c, int base, const char *text, int flags, int mode);
 long change_folder(int base, const char *text);
 long get_folder(char *into, size_t size);
@@ -144,7 +154,7 @@ void set_emulated(int fd, int flags);
 long lock_file(struct call *c);
 
 // user.c
-long open_accounts(const char *name, int flags); // opens /etc/passwd or /etc/group; else returns NOT_MINE
+long open_accounts(const char *name, int flags); // opens /etc/passwd or /etc/group; NOT_MINE for other names
 
 #pragma GCC visibility pop
 #endif

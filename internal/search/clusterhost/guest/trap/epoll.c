@@ -1,6 +1,9 @@
 // epoll for a guest. An instance is a real instance of the kernel, and watches the kernel's descriptors. Its interests
 // (registrations) in simulated sockets are kept in the shared memory (world), where all processes that have inherited
 // the instance find them.
+//
+// KERNEL makes a real system call, and pass makes the intercepted call c for real; c->a has its arguments. OWN(TURN_FD)
+// is one of the library's own descriptors, which no instance watches.
 #include "trap.h"
 
 #include <sys/epoll.h>
@@ -122,6 +125,7 @@ long control_epoll(struct call *c) {
 	if (kind == EPOLL && descriptor(fd)->epoll != epoll) return refuse_call(EINVAL, "epoll within epoll", -1, -1);
 	error = kind == SIMULATED ? control_interest(epoll, operation, fd, event) : pass(c);
 	if (error || operation == EPOLL_CTL_DEL) return error;
+	// awaits_room says that a task may wait until a real pipe or unix socket becomes writable.
 	if (kind != SIMULATED && event->events & EPOLLOUT) world->network.awaits_room = true;
 	wake_epoll(epoll);
 	return 0;

@@ -1,5 +1,5 @@
 // The system call execve in a guest. The new program must preload this library too, so that its system calls are also
-// intercepted. KERNEL makes a real system call, which is not intercepted.
+// intercepted. KERNEL makes a real system call, which is not intercepted. world is the memory shared with the host.
 #include "trap.h"
 
 #include <elf.h>
@@ -106,7 +106,7 @@ static long replace_program(struct call *c, const struct execution *e) {
 	uint64_t all;
 	wake_descriptors(true); // execve closes some descriptors.
 	keep_only_alarm(true); // Of all timers, only the alarm survives execve.
-	keep_loader_in_place();
+	keep_loader_in_place(); // The system call filter expects the dynamic loader at a fixed address.
 	catch_instructions(false); // The dynamic loader uses the instructions that are otherwise trapped, such as cpuid.
 	KERNEL(rt_sigprocmask, SIG_SETMASK, &MASK_OF(c), &all, sizeof all);
 	long error = KERNEL(execve, e->path, e->arguments, e->variables);
@@ -116,6 +116,7 @@ static long replace_program(struct call *c, const struct execution *e) {
 	return error;
 }
 
+// execute handles the intercepted execve c. c->a has the arguments of the call.
 long execute(struct call *c) {
 	struct execution *e = new_execution((char **)c->a[1], (char **)c->a[2]);
 	if (!e) return -ENOMEM;

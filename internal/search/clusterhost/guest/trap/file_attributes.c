@@ -1,6 +1,8 @@
 // System calls that change the permissions, the owner, the time or the extended attributes of a guest's file. A file
 // that is not on the guest's simulated disk yet is first copied there (copy_to_disk). Changes are recorded, so that the
-// host can work out what a power cut loses. on_machine returns the real path of a file; see disk.h.
+// host can work out what a power cut loses. on_machine returns the real path of a file; see disk.h. first_path is a
+// global buffer for the first path argument of a system call. KERNEL makes a real system call, which is not
+// intercepted. A shown_file has the times of a file as the guest sees them.
 #include "calls.h"
 
 #include <sys/time.h>

@@ -1,6 +1,8 @@
 // The guest's fcntl and flock: the flags of an open file, and locks. The kernel keeps the locks, but is never asked to
 // wait for a lock. A file is on the node's own disk (IN_DISK), in the test's folder (IN_TEST), or elsewhere on the real
 // machine (IN_MACHINE). A file is copied to the disk when the guest changes it.
+//
+// KERNEL makes a real system call, and pass makes the call that was caught from the guest. c->a has its arguments.
 #include "disk.h"
 
 #include <sys/file.h>
@@ -14,7 +16,7 @@ void set_emulated(int fd, int flags) {
 	if (flags & O_DSYNC) emulated |= EMULATES_DSYNC;
 	if (flags & O_SYNC & ~O_DSYNC) emulated |= EMULATES_SYNC;
 	KERNEL(fcntl, fd, F_SETSIG, emulated);
-	descriptor(fd)->file.is_examined = false;
+	descriptor(fd)->file.is_examined = false; // file_of will read the flags again
 }
 
 static int emulated_flags(int fd) {
@@ -29,6 +31,7 @@ static long set_flags(int fd, int flags) {
 	if (error) return error;
 	set_emulated(fd, (emulated_flags(fd) & ~O_DIRECT) | (flags & O_DIRECT));
 	if (before.appends == !!(flags & O_APPEND)) return 0;
+	// The guest's descriptors are below OWN_FDS. Descriptors of the same file have the same value of shown.
 	for (int other = 0; other < OWN_FDS; other++) // other descriptors may be duplicates of fd
 		if (descriptor(other)->file.shown == before.shown) descriptor(other)->file.is_examined = false;
 	return 0;
@@ -62,7 +65,7 @@ static bool is_copy(int fd) {
 // check_twin returns -EAGAIN if a flock conflicts with a flock on the file's twin: the disk's copy of a file of the
 // test, or the original of such a copy.
 static long check_twin(int fd, int kind) {
-	char *real = first_path.lower, *path = second_path.lower;
+	char *real = first_path.lower, *path = second_path.lower; // static buffers
 	enum layer layer;
 	if (!*guest_disk->folders || real_path_of(fd, real)) return 0;
 	const char *name = guest_name(real, &layer), *root = layer == IN_DISK ? TEST_FOLDER : disk->root;
@@ -97,7 +100,7 @@ static long take_lock(struct call *c, long command, bool waits) {
 	for (int64_t pause = FIRST_RETRY;; pause = pause < LONGEST_RETRY / 2 ? 2 * pause : LONGEST_RETRY) {
 		long error = c->number == SYS_flock ? try_flock(c->a[0], command) : KERNEL(fcntl, c->a[0], command, c->a[2]);
 		if (!waits || error != -EAGAIN) return error;
-		park(after(pause), AWAITS_NOTHING);
+		park(after(pause), AWAITS_NOTHING); // sleeps in virtual time
 		if ((error = interruption(c, true))) return error;
 	}
 }

@@ -1,5 +1,8 @@
 // A guest's system calls that read or change the content of a file. Each change is recorded for the host, which
-// simulates the disk. KERNEL and pass make a real system call.
+// simulates the disk. KERNEL and pass make a real system call, and c->a has the arguments of the guest's call.
+//
+// begin_operation and end_change enclose a change during which the power may fail. The field shown of an open file has
+// the inode number and the times that the guest sees, and emulated has the open flags that the kernel was not given.
 #include "calls.h"
 
 #include <linux/falloc.h>
@@ -101,7 +104,7 @@ static long print(struct call *c) {
 long write_file(struct call *c, const struct iovec *parts, int count, off_t offset, int flags) {
 	struct write w = {.fd = c->a[0], .offset = offset, .flags = flags};
 	if (!is_disk_file(file_of(w.fd))) return print(c);
-	if (file_of(w.fd)->is_log) await_commit();
+	if (file_of(w.fd)->is_log) await_commit(); // lets the host delay a write to a database's commit log
 	if (!file_of(w.fd)->is_writable || count < 0 || count > UIO_MAXIOV) return pass(c); // the call fails
 	for (int i = 0; i < count; i++) w.size += parts[i].iov_len;
 	begin_operation("a write to ", w.fd);

@@ -1,6 +1,8 @@
 // Listing a folder. A guest sees the union of several layers: its disk, the folder of the test, and the real machine
 // (see layers.c). The list has the names of all layers in the order of their hashes, as on ext4 with a fixed seed. The
 // position of the descriptor is the hash of the latest name, so it stays valid while names are added and removed.
+//
+// KERNEL makes a real system call, which is not intercepted. first_path and second_path are shared buffers for paths.
 #include "disk.h"
 
 #include <dirent.h>
@@ -86,6 +88,7 @@ static long collect(struct path *p, uint32_t position) {
 	used_bytes = 0;
 	count = 0;
 	if (p->layer == IN_DISK) error = add_layer(IN_DISK, disk->root, name, position);
+	// guest_disk->folders is empty if there is no test layer. is_of_kernel is true in /dev, /proc and /sys.
 	if (!error && *guest_disk->folders && !is_of_kernel(name) && !is_hidden_in_test(name))
 		error = add_layer(IN_TEST, TEST_FOLDER, name, position);
 	if (!error && is_listed_from_machine(name)) error = add_layer(IN_MACHINE, "", name, position);
@@ -109,6 +112,7 @@ static long put_entries(char *into, size_t size, uint32_t *position) {
 		}
 		if (used + entry->d_reclen > size) return complete ? (long)complete : -EINVAL;
 		struct dirent64 *shown = memset(into + used, 0, entry->d_reclen);
+		// The guest sees inode numbers in the order of first use, and not the real ones.
 		shown->d_ino = shown_file(entry->d_off, entry->d_ino, true)->number;
 		shown->d_off = keys[i].hash;
 		shown->d_reclen = entry->d_reclen;

@@ -1,5 +1,9 @@
 // The guest's system calls on directory entries. Its disk lies above two read-only layers: the test's folder, and the
 // real machine's files. record() logs each change, from which the host works out what a power cut loses; see disk.h.
+//
+// The layer of a path is IN_DISK, IN_TEST (the test's folder), or NO_LAYER for a missing file. A shown_file has the
+// status that the guest sees for a file. A file on the disk "covers" a file of the same name in a lower layer.
+// KERNEL makes a real system call, which is not intercepted.
 #include "disk.h"
 
 #include <stdio.h>
@@ -70,6 +74,7 @@ long remove_name(int base, const char *text, int flags) {
 	struct path *p = &first_path;
 	long error = find_old(p, base, text);
 	if (error) return error;
+	// kept_file names a cache file that the server would remove at its start, although it is still valid.
 	if (*world->kept_file && !strcmp(last_name(p), world->kept_file)) return 0;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_ROOT) return -EBUSY;
 	if (flags == AT_REMOVEDIR && p->ending == ENDS_IN_DOTS) return -ENOTEMPTY;

@@ -36,8 +36,8 @@ struct open_file *file_of(int fd) {
 	long flags = KERNEL(fcntl, fd, F_GETFL);
 	f->is_writable = (flags & O_ACCMODE) != O_RDONLY;
 	f->appends = flags & O_APPEND;
-	f->emulated = flags & O_PATH ? 0 : KERNEL(fcntl, fd, F_GETSIG);
-	f->shown = shown_file_of(&status);
+	f->emulated = flags & O_PATH ? 0 : KERNEL(fcntl, fd, F_GETSIG); // see set_emulated
+	f->shown = shown_file_of(&status); // the inode number and the times that the guest sees
 	return f;
 }
 
@@ -156,7 +156,7 @@ static enum last_link last_link_of(int flags) {
 }
 
 static long open_resolved(struct call *c, int base, const char *text, int flags, int mode) {
-	struct path *p = &first_path;
+	struct path *p = &first_path; // a global buffer for the first path argument of a system call
 	long error = (flags & O_CREAT ? find_path : find_existing)(p, base, text, last_link_of(flags));
 	if (error) return error;
 	if (p->layer == NO_LAYER) return prepare_folder(p) ?: open_on_disk(p, flags, mode);

@@ -1,6 +1,8 @@
 // What a guest learns about files from stat and similar calls. It is the same in each run, for each user, and on each
 // file system. A file's layer says where it really is: on the node's disk (IN_DISK), in the test's folder (IN_TEST),
-// installed on the real machine (IN_MACHINE), or made up by this library (IN_LIBRARY).
+// installed on the real machine (IN_MACHINE), or made up by this library (IN_LIBRARY). A struct shown_file has what the
+// guest sees of a file. KERNEL makes a real system call. find_target resolves a path into the buffer first_path, and
+// on_machine returns the path on the real machine.
 #include "disk.h"
 
 #include <linux/magic.h>

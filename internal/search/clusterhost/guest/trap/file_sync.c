@@ -1,6 +1,9 @@
 // Syncs, and files that a guest changes through mapped memory. The host finds such changes by reading the file: when it
 // is synced, and when the power fails. A shown_file is the entry with the inode number and the times of a file as the
-// guest sees them.
+// guest sees them. KERNEL makes a real system call, which is not intercepted.
+//
+// The disk's cut_ fields schedule a power cut: at the operation number cut_at (after its effect if cut_after is set),
+// before the sync number cut_sync, or cut_later operations after the sync number fail_sync, which fails.
 #include "calls.h"
 
 #include <sys/mman.h>
@@ -43,7 +46,8 @@ long sync_file(int fd, int mode) {
 	struct stat status;
 	long error = KERNEL(fstat, fd, &status);
 	if (error || !S_ISDIR(status.st_mode)) return error ?: S_ISREG(status.st_mode) ? 0 : -EINVAL;
-	struct path *p = &first_path; // The disk may have got a copy of the folder since it was opened.
+	// first_path is a global buffer. The disk may have got a copy of the folder since it was opened.
+	struct path *p = &first_path;
 	if (find_existing(p, fd, ".", FOLLOW) || p->layer != IN_DISK) return 0;
 	return sync_part(shown_file_of(&p->status), fd, 0, WHOLE_FILE, mode);
 }

@@ -1,5 +1,6 @@
 // Declarations for the files and the user ID that a guest sees. trap.h includes this header. disk.h has what only the
-// source files of the simulated disk share. "The machine" is the real computer on which the simulation runs.
+// source files of the simulated disk share. "The machine" is the real computer on which the simulation runs. world is
+// the memory that the guest shares with the host, and a struct call is an intercepted system call.
 
 enum { GUEST_USER = 1000 }; // the user and the group that a guest sees, whoever runs it
 
@@ -28,6 +29,6 @@ const char *disk_root(void);
 long real_path(const char *path, char into[PATH_MAX]);
 
 // socket_path is like real_path for a unix socket, which is always on the disk. If binds is set, the socket need not
-// exist, and note_socket must follow a bind that has succeeded.
+// exist. After a bind that has succeeded, note_socket must be called to record the new file on the disk.
 long socket_path(const char *path, bool binds, char into[PATH_MAX]);
 void note_socket(const char *path);

@@ -1,5 +1,8 @@
 // A fork server is a program that the dynamic loader has loaded, but whose own code has not run yet. For each request
 // of the host, it forks the first process of a guest. fork_server_linux.go is the other side.
+//
+// KERNEL makes a real system call, which this library does not catch. OWN(fd) is the high number to which a running
+// guest has moved one of this library's descriptors.
 #include "trap.h"
 
 #include <link.h>

@@ -1,5 +1,6 @@
 // Simulates futex(2), on which a guest's locks, condition variables and semaphores are built. A task is a thread of the
-// guest, and c->a has the arguments of the system call.
+// guest, self is the current task, and c->a has the arguments of the system call. A task's object is what it waits for.
+// world is the memory that the guest shares with the host.
 #include "calls.h"
 
 #include <linux/futex.h>
@@ -52,6 +53,7 @@ static long wait_for_futex(struct call *c, bool private, int64_t deadline, uint3
 			break;
 		}
 		park(deadline, self->object);
+		// interruption returns 0 unless a signal has interrupted the wait.
 		if (self->futex_bits) result = interruption(c, deadline == NEVER);
 	}
 	self->futex_bits = 0;

@@ -75,6 +75,7 @@ static long describe(unsigned request, const struct interface *i, struct ifreq *
 	return NOT_MINE;
 }
 
+// describe_interface handles an ioctl. For other requests it returns NOT_MINE, and its caller tries another handler.
 long describe_interface(unsigned request, void *argument) {
 	if (request < SIOCGIFNAME || request > SIOCGIFINDEX) return NOT_MINE;
 	if (!argument) return -EFAULT;

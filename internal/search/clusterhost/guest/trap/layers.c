@@ -1,6 +1,9 @@
 // Files that the disk lacks are read from the layers below it: virtual files, the folder of the test, and the machine.
 // These layers are never changed. Before a guest changes such a file, or adds a name to such a folder, the disk gets a
 // copy.
+//
+// KERNEL makes a real system call. OWN and is_own refer to the descriptors that this library reserves for itself. An
+// entry (shown_file) has the inode number and the times that the guest sees for a file.
 #include "disk.h"
 
 static bool is_below_any(const char *name, const char *const folders[], size_t count) {
@@ -172,7 +175,7 @@ static void finish_copy(struct path *p) {
 		touch_path(p->text);
 		*slash = '/';
 	}
-	record((struct record){.kind = BORROWED}, "", "", NULL);
+	record((struct record){.kind = BORROWED}, "", "", NULL); // asks the host to scan the disk
 	await_host();
 }
 

@@ -1,5 +1,8 @@
 // The system calls by which a guest learns about its machine or changes its process: resource limits, uname, CPU
 // affinity, prctl, capabilities and sysinfo. All guests see the same machine.
+//
+// c->a has the arguments of an intercepted call c, and pass(c) lets the kernel execute it. KERNEL makes a real system
+// call. world is the memory that the guest shares with the host.
 #include "calls.h"
 
 #include <sched.h>

@@ -55,7 +55,7 @@ long advise_memory(struct call *c) {
 	if ((int)c->a[2] == MADV_FREE) return -EINVAL; // as before Linux 4.5
 #endif
 	if ((int)c->a[2] == MADV_FREE) c->a[2] = MADV_DONTNEED;
-	return pass(c);
+	return pass(c); // makes the real system call, with the arguments c->a
 }
 
 // get_residence implements mincore. All pages seem to be in memory.

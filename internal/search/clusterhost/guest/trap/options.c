@@ -114,6 +114,7 @@ static long set_number(struct socket *s, int index, int value) {
 	const struct known_option *o = &known_options[index];
 	if (!o->maximum) value = value != 0;
 	else if (value < o->minimum || value > o->maximum) return -EINVAL;
+	// A bound socket cannot change this. With released_port, it only still shows the port of an ended connection.
 	if (index == ONLY_IPV6 && s->own.port && !s->released_port) return -EINVAL;
 	if (index == SEND_BUFFER) value = buffer_size(value, MIN_SEND_BUFFER);
 	if (index == RECEIVE_BUFFER) value = buffer_size(value, MIN_RECEIVE_BUFFER);

@@ -1,5 +1,6 @@
 // Pipes and unix sockets. They are real objects of the kernel, but this library, which handles a guest's system
-// calls, never lets the kernel block on them. KERNEL and pass make a real system call.
+// calls, never lets the kernel block on them. KERNEL and pass make a real system call. world is the memory that the
+// guest shares with the host.
 #include "calls.h"
 
 #include <sys/un.h>
@@ -20,6 +21,7 @@ static struct iovec rest_of(const struct transfer *t) {
 }
 
 // note_transfer wakes the tasks that a successful read or write may have unblocked. It returns result.
+// awaits_room says that some task may be waiting to write.
 static long note_transfer(const struct transfer *t, long result) {
 	if (result >= 0 && (t->direction == WRITING || world->network.awaits_room)) note_kernel_change();
 	return result;

@@ -22,7 +22,7 @@ static void await_object(int64_t deadline, bool of_kernel) {
 
 // await_socket waits for a change of s, and keeps it open meanwhile. It returns -EBADF if s was freed nevertheless.
 static long await_socket(struct socket *s, int64_t deadline) {
-	uint32_t serial = s->serial;
+	uint32_t serial = s->serial; // unique to this socket, so it shows whether s was reused
 	watch_socket(s);
 	s->holder = self->id;
 	await_object(deadline, false);
@@ -51,7 +51,7 @@ long await_descriptor(struct call *c, struct wait *w) {
 	long error = interruption(c, w->deadline == NEVER);
 	if (error) return error;
 	if (w->socket) return await_socket(w->socket, w->deadline);
-	if (w->direction == WRITING) world->network.awaits_room = true;
+	if (w->direction == WRITING) world->network.awaits_room = true; // for room in a pipe or unix socket
 	await_object(w->deadline, true);
 	return 0;
 }
@@ -98,7 +98,7 @@ static bool watch_all(const struct pollfd *list, size_t count) {
 }
 
 long poll_descriptors(struct call *c, int64_t deadline, const uint64_t *mask) {
-	struct pollfd *list = (struct pollfd *)c->a[0];
+	struct pollfd *list = (struct pollfd *)c->a[0]; // c->a has the arguments of the system call.
 	unsigned count = c->a[1];
 	if (count > MAX_FDS) return -EINVAL;
 	if (count && !list) return -EFAULT;

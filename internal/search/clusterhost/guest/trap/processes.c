@@ -3,7 +3,8 @@
 // process, by which the host kills them.
 //
 // Here a task is a thread of the guest, the variable process is the task of the current process's main thread, and c->a
-// has the arguments of the system call.
+// has the arguments of the system call. world is the memory that the guest shares with the host, and KERNEL makes a
+// real system call. One task runs at a time: park ends its turn, and await_turn waits for its next turn.
 #include "calls.h"
 
 #include <poll.h>

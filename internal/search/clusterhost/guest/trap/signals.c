@@ -5,7 +5,8 @@
 #include <sys/signalfd.h>
 
 // This library catches system calls by the CALL_SIGNALS, and needs SIGSEGV for on_fault, so these signals are never
-// blocked. A program may handle SIGSEGV and SIGILL, too.
+// blocked. A program may handle SIGSEGV and SIGILL, too. HAS_DISPATCH says that the kernel has syscall user dispatch.
+// KERNEL makes a real system call, and pass(c) makes the caught call c for real; c->a has its arguments.
 #define CALL_SIGNALS (BIT(SIGSYS) | (HAS_DISPATCH ? 0 : BIT(SIGILL)))
 #define NEVER_BLOCKED (CALL_SIGNALS | BIT(SIGSEGV))
 

@@ -1,5 +1,6 @@
 // The system calls of a guest that transfer data or wait for descriptors. This file converts their arguments to one
 // form for each purpose: a msghdr for a transfer, and a deadline for a wait. c->a has the arguments of a call c.
+// world->now is the virtual time in nanoseconds, and after(d) is the deadline that lies d nanoseconds later.
 #include "calls.h"
 
 // may_block reports whether fd is a pipe or a socket, which are the last kinds of enum fd_kind.

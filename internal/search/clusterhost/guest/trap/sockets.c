@@ -1,6 +1,8 @@
 // What all simulated sockets have in common: their slots in the socket table, their addresses, and requests to the
 // host. world is the memory that the guest shares with the host, and self is the calling task (thread). KERNEL makes a
-// real system call, which is not intercepted.
+// real system call, which is not intercepted. OWN(x) is the number of this library's own descriptor x, and park
+// suspends the calling task. The field own of a socket is its local address, and the field a of a call has the
+// arguments of the intercepted system call.
 #include "calls.h"
 
 #include <linux/netlink.h>

@@ -48,16 +48,17 @@ long close_descriptor(int fd);
 long close_descriptors(unsigned first, unsigned last, int flags);
 long duplicate_descriptor(struct call *c);
 long replace_descriptor(struct call *c);
-void flush_closes(void);
+void flush_closes(void); // tells the host at once that sockets were closed
 bool is_nonblocking(int fd);
-int descriptor_bound(int count);
+int descriptor_bound(int count); // limits count to the number of descriptors that may be in use
 
 // controls.c
-long control_descriptor(struct call *c);
-long control_device(struct call *c);
+long control_descriptor(struct call *c); // fcntl
+long control_device(struct call *c);     // ioctl
 
 // poll.c
 long await_descriptor(struct call *c, struct wait *w);
+// await_change waits until a watched socket changes or, with of_kernel, a descriptor of the kernel.
 long await_change(struct call *c, int64_t deadline, const uint64_t *mask, bool of_kernel);
 void yield_if_spinning(void);
 long poll_descriptors(struct call *c, int64_t deadline, const uint64_t *mask);
@@ -78,7 +79,7 @@ long send_file(struct call *c);
 void copy_message(const struct transfer *t, void *bytes, size_t size);
 
 // pipes.c
-void note_kernel_change(void);
+void note_kernel_change(void); // wakes the tasks that may wait for a pipe or a unix socket
 long transfer_pipe(struct transfer *t);
 long transfer_unix(struct transfer *t);
 int64_t unix_patience(int fd, enum direction direction); // SO_RCVTIMEO or SO_SNDTIMEO in ns
@@ -93,6 +94,7 @@ uint8_t *inbox_of(const struct socket *s);
 short socket_events(struct socket *s);
 void watch_socket(struct socket *s);
 long take_error(struct socket *s);
+// add_request queues a request to the host, await_result returns the host's result, and submit does both.
 void *add_request(const struct socket *s, struct request request);
 long await_result(void);
 long submit(const struct socket *s, struct request request);

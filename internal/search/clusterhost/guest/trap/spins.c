@@ -26,9 +26,9 @@ void watch_spins(char **environment) {
 // note_tick makes a thread yield if it is in a spin loop. A loop that counts its rounds is not a spin loop, and has
 // different registers at each tick.
 void note_tick(const ucontext_t *context) {
-	if (!is_near_pause(context)) return;
+	if (!is_near_pause(context)) return; // the CPU's pause instruction marks a spin loop
 	bool spins = has_spin_sample && has_same_registers(&sample, &context->uc_mcontext);
 	sample = context->uc_mcontext;
 	has_spin_sample = true;
-	if (spins) make_caught_call(SYS_sched_yield);
+	if (spins) make_caught_call(SYS_sched_yield); // a call that this library intercepts
 }

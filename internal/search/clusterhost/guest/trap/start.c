@@ -1,4 +1,5 @@
 // This file initializes the preloaded library in a guest's first process, and again in each process that calls execve.
+// KERNEL makes a real system call, which this library does not intercept.
 #include "trap.h"
 
 #include <sys/auxv.h>
@@ -79,7 +80,7 @@ __attribute__((constructor)) static void start(int count, char **arguments, char
 	(void)arguments;
 	if (!open_gate()) __builtin_trap(); // The gate is the only page from which system calls reach the kernel.
 	page_size = getauxval(AT_PAGESZ);
-	serve_forks();
+	serve_forks(); // In a fork server, this returns only in each child.
 	bool first = move_descriptors();
 	long mapped = KERNEL(mmap, 0, WORLD_ROOM, PROT_READ | PROT_WRITE, MAP_SHARED, OWN(WORLD_FD), 0);
 	if (mapped < 0) __builtin_trap();
@@ -95,12 +96,12 @@ __attribute__((constructor)) static void start(int count, char **arguments, char
 	hide_preload(environment);
 	fill_random((void *)getauxval(AT_RANDOM), 16);
 	start_disk();
-	if (first) confine();
+	if (first) confine(); // restricts files with Landlock, and system calls with seccomp
 	start_machine();
 	start_timers();
 	patch_vdso();
 	start_signals();
-	watch_spins(environment);
-	catch_instructions(true);
-	start_dispatch();
+	watch_spins(environment); // starts the timer that interrupts busy loops, if the host has asked for it
+	catch_instructions(true); // makes instructions such as rdtsc fault
+	start_dispatch(); // From here on, this library intercepts the system calls.
 }

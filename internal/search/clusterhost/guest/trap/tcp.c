@@ -1,4 +1,7 @@
 // What a program sees of a TCP socket. The host moves it from state to state; see tcp_linux.go.
+//
+// submit sends a request to the host and waits for its result; add_request only queues a request. The unread bytes of a
+// socket are in its inbox, from s->begin to s->end. c->a has the arguments of the system call.
 #include "trap.h"
 
 // A peer confirms what it has read in steps of CONFIRMED_AT bytes, so a window must be well above that.
@@ -44,7 +47,7 @@ static long receive(struct socket *s, struct transfer *t) {
 	if (!(t->flags & MSG_TRUNC)) copy_message(t, inbox_of(s) + begin, size);
 	if (t->flags & MSG_PEEK) return size;
 	s->begin += size;
-	s->taken += size;
+	s->taken += size; // read, but not yet confirmed to the peer
 	if (s->is_incoming) served = s; // the connection whose request the process now serves; see delays.c
 	if (s->is_local && s->taken >= CONFIRMED_AT) submit(s, (struct request){.kind = REQUEST_FLUSH});
 	return size;
@@ -108,6 +111,7 @@ long connect_tcp(struct call *c, struct socket *s) {
 	return error;
 }
 
+// first_in_queue returns the oldest connection that a listener has not accepted. A serial is a socket's unique number.
 static struct socket *first_in_queue(const struct socket *listener) {
 	struct socket *first = NULL;
 	for (struct socket *s = world->network.sockets; s < world->network.sockets + world->network.used_sockets; s++)

@@ -1,5 +1,5 @@
 // The timers of a process: its alarm, POSIX timers, and timer descriptors. The host wakes the main thread when the
-// first timer is due.
+// first timer is due. world->now is the virtual time, and KERNEL makes a real system call.
 #include "calls.h"
 
 #include <poll.h>
@@ -93,6 +93,7 @@ long set_timer(struct timer *t, bool absolute, const struct itimerspec *wanted, 
 	struct itimerspec before = {timespec_of(t->interval), timespec_of(time_left(t))};
 	if (wanted) {
 		int64_t first = nanoseconds(&wanted->it_value);
+		// The functions moment_of and after convert an absolute and a relative time to a virtual time.
 		t->due = !first ? NEVER : absolute ? moment_of(t->clock, &wanted->it_value) : after(first);
 		t->interval = nanoseconds(&wanted->it_interval);
 		if (t->due <= world->now) fire(t);

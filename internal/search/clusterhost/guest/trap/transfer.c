@@ -1,5 +1,6 @@
 // Reading and writing of descriptors that may block. A blocking call of the guest becomes a loop of non-blocking
 // attempts, between which other threads run. In a struct call (see trap.h), a holds the system call's arguments.
+// KERNEL makes a real system call, and world->now is the virtual time.
 #include "trap.h"
 
 #include <sys/mman.h>

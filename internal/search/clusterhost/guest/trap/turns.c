@@ -9,6 +9,7 @@ struct task *process;
 THREAD_LOCAL struct task *self;
 
 // new_task returns a task that is ready for its first turn, or NULL if there are too many.
+// world is the memory that the guest shares with the host.
 struct task *new_task(void) {
 	int i = 0;
 	while (i < MAX_TASKS && world->tasks[i].state != FREE) i++;
@@ -32,9 +33,10 @@ void await_turn(void) {
 static struct task *successor(void) {
 	enum { MAX_HANDOVERS = 64 };
 	static unsigned handovers;
+	// The host is needed if this task asks it whether a database commit or a system call is delayed.
 	if (self->commits_for || self->delayed_call || ++handovers % MAX_HANDOVERS == 0) return NULL;
 	uint64_t from = world->running;
-	if (world->order) { // Machine.nextReady does the same.
+	if (world->order) { // The order is random, as in the host's Machine.nextReady; 0 means round robin.
 		world->order = world->order * LCG_FACTOR + LCG_INCREMENT;
 		from = world->order >> 33;
 	}
@@ -104,6 +106,7 @@ void note_call(long number) {
 	if (number != SYS_sched_yield) yields_in_a_row = 0;
 	if (number != SYS_times) clock_reads = 0;
 	locks_in_a_row = 0;
+	// A task that makes system calls does not spin; see spins.c.
 	has_spin_sample = false;
 	if (++calls_in_turn > MAX_CALLS_IN_TURN) park(after(SECOND / 100), AWAITS_NOTHING);
 }

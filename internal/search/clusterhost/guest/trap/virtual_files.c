@@ -33,7 +33,7 @@ static long open_text(const char *text, const char *end, int flags) {
 	long fd = KERNEL(memfd_create, "fixed", flags & O_CLOEXEC ? MFD_CLOEXEC : 0);
 	KERNEL(pwrite64, fd, text, strlen(text), 0);
 	if (*end) KERNEL(pwrite64, fd, end, strlen(end), strlen(text));
-	return set_kind(fd, PLAIN);
+	return set_kind(fd, PLAIN); // records how calls on the descriptor are simulated, and returns it
 }
 
 // The descriptor of a random device is really a descriptor of /dev/zero. It is marked by its signal number (F_SETSIG),

@@ -63,7 +63,7 @@ func (l *seededLink) ask(fields ...string) byte {
 
 func seededIsCompared(file string) bool { // whether the host compares the state of this database file
 	l := seededTakeLink()
-	reply := l.ask("F", file)
+	reply := l.ask("F", file) // F: ask about a file; the reply is Y or N
 	seededIdle = append(seededIdle, l)
 	return reply != 'N'
 }
@@ -119,8 +119,8 @@ func (s *seededSession) announce(sql string, args []any, flag string) *seededSta
 		}
 		parameters.WriteString(named.Name + "=" + seededLiteral(arg) + "\x1f")
 	}
-	const maxSQL = 32 << 10 // The host reads less than this.
-	l.ask("Q", sql[:min(len(sql), maxSQL)], parameters.String(), flag)
+	const maxSQL = 32 << 10                                            // The host reads less than this.
+	l.ask("Q", sql[:min(len(sql), maxSQL)], parameters.String(), flag) // Q: announce a statement
 	return &seededStatement{session: s, link: l, sql: sql, began: time.Now()}
 }
 
@@ -195,7 +195,7 @@ func (s *seededStatement) end(err error) {
 	if err != nil {
 		problem = err.Error()
 	} else {
-		s.session.follow(s.sql)
+		s.session.follow(s.sql) // tracks whether the statement has begun or ended a transaction
 	}
 	s.report("R", problem, strconv.FormatInt(s.count, 10), s.rows, strconv.FormatInt(int64(time.Since(s.began)), 10))
 }

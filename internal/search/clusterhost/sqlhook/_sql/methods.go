@@ -56,7 +56,7 @@ func (db *DB) Conn(ctx context.Context) (*Conn, error) {
 // seededAnnounce begins a statement on any connection of the pool.
 func (db *DB) seededAnnounce(ctx context.Context, query string, args []any) *seededStatement {
 	s := db.seededSession()
-	if s == nil || s.inBlock || seededIsBegin(query) {
+	if s == nil || s.inBlock || seededIsBegin(query) { // inBlock: a transaction is open.
 		return s.announce(query, args, "")
 	}
 	s = &seededSession{}

@@ -52,6 +52,8 @@ func Damage(d *dbwire.Database, original []string, alphabet string, copies int) 
 				damaged := []byte(turns[turn])
 				damaged[random.IntN(len(damaged))] = alphabet[random.IntN(len(alphabet))]
 				turns[turn] = string(damaged)
+				// The results do not matter: these functions and the tracker below, which pairs replies with requests,
+				// must only not panic.
 				d.Classify(damaged, damaged)
 				d.EndsSetup(&dbwire.Setup{}, damaged, false)
 			}

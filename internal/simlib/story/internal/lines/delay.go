@@ -54,6 +54,7 @@ func delays(o explore.Outcome, kept explore.Choices, r race.Race) (all []delay) 
 // lastOwnStall returns the failing task's last stall among the choices that shrinking has kept.
 func lastOwnStall(o explore.Outcome, kept explore.Choices) (trace.Choice, bool) {
 	for _, c := range slices.Backward(o.Choices) {
+		// A lane names a node or a task. An Answer of 0 is the default: no stall.
 		isOwn := o.Failure != nil && c.Lane == o.Failure.Who && c.At <= o.Failure.At
 		if isOwn && strings.HasPrefix(c.Key, "stall ") && c.Answer != 0 && kept[c.Key] == c.Answer {
 			return c, true
@@ -149,7 +150,7 @@ func (p paths) of(s trace.Site) string {
 	}
 	text, known := p[&s.Stack[0]]
 	if !known {
-		for _, line := range frames.UnderTest(s.Stack, delayedDepth) {
+		for _, line := range frames.UnderTest(s.Stack, delayedDepth) { // the innermost delayedDepth frames
 			text += fmt.Sprint(line.File, line.Number)
 		}
 		p[&s.Stack[0]] = text

@@ -37,7 +37,7 @@ func NearestFirst(o explore.Outcome, kept explore.Choices, flips map[string]expl
 func nearestFirst(all []delay, failure *explore.Failure) []delay {
 	var own, others []delay
 	for _, d := range slices.Backward(all) {
-		if failure != nil && d.Choice.Lane == failure.Who {
+		if failure != nil && d.Choice.Lane == failure.Who { // a lane is the name of a node or task
 			own = append(own, d)
 		} else {
 			others = append(others, d)

@@ -35,7 +35,8 @@ func (r run) wrongResponse(o explore.Outcome) (wrong wrongResponse, found bool) 
 	return wrong, false
 }
 
-// locate finds the events of the run that belong to a contradiction.
+// locate finds the events of the run that belong to a contradiction. broken.Operation has the wrong response, and
+// broken.With lists the operations that contradict it.
 func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong wrongResponse, found bool) {
 	op := judged.Operations[broken.Operation]
 	step := max(r.find(op.Called), r.find(op.Ended))
@@ -91,7 +92,8 @@ func (r run) callers(operations []trace.Operation) map[int]string {
 	return names
 }
 
-// Describe is like broken.Describe, with the name of the caller instead of its number, if it has one.
+// Describe is like broken.Describe, with the name of the caller instead of its number, if it has one. broken.Right has
+// the responses that would have been correct.
 func Describe(judged explore.Judged, broken *linear.Contradiction, caller string) string {
 	op := judged.Operations[broken.Operation]
 	if caller == "" || op.Output == nil {

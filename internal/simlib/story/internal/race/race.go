@@ -60,7 +60,8 @@ func Find(o explore.Outcome, kept explore.Choices, closest *explore.Closest) Rac
 	for _, event := range append(relevant, r.Anchor) {
 		s.chosen[event] = true
 	}
-	// Skip the causes if an invariant failed outside any task: it has timed out, and what ran just then is unrelated.
+	// Skip the causes if an invariant failed outside any task (Who is empty): it has timed out, and what ran just then
+	// is unrelated.
 	if r.Wrong != "" || isMoved || len(relevant) == 0 && (!o.Failure.Invariant || o.Failure.Who != "") {
 		s.addCauses(r.Anchor)
 	}

@@ -82,7 +82,7 @@ func TestATimeoutShowsTheStuckTaskAndNoUnrelatedEvent(t *testing.T) {
 
 	require.Equal(t, []string{"g1 → c1 item", "g1 → c1 item", "push 12 arrived", "called the callback", "broken"},
 		r.texts(race))
-	require.Zero(t, race.Differs)
+	require.Zero(t, race.Differs) // the first selected event is where the run differs from the closest passing run
 }
 
 func TestAHistoryIsAnchoredAtItsWrongResponseAndNamesTheCaller(t *testing.T) {

@@ -44,7 +44,7 @@ func SubjectOf(message string, events []trace.Event) (s Subject) {
 			add(&s.Tasks, e.Lane)
 		case isFact(e):
 			for _, id := range ids {
-				if Names(e.Text, id) {
+				if Names(e.Text, id) { // Names reports whether the text contains the ID.
 					add(&s.IDs, id)
 				}
 			}

@@ -13,7 +13,8 @@ function readColours() {
 }
 
 // draw draws the visible rows. The other functions get its state s, which has the canvas context c, the model m of the
-// run, and the horizontal layout place.
+// run, and the horizontal layout place. place.block is the area of the clients' history. drawTies connects an operation
+// of that history with its events, and drawGutter writes the times.
 function draw(app) {
   const { model: m, rows, place, view, scroller, context: c } = app;
   const top = scroller.scrollTop, width = app.width, height = app.height;
@@ -57,7 +58,8 @@ function drawBands(s) {
   band(failedRow(s), colours["bad-ground"]);
 }
 
-// failedRow returns the row at which the run has failed. In the view of the race, that may be a wrong response.
+// failedRow returns the row at which the run has failed. In the view of the race, that is the event m.head.anchor,
+// which may be a wrong response.
 function failedRow({ m, rows, view }) {
   const event = view.race ? m.head.anchor : m.head.failed;
   return event >= 0 ? rows.rowOf[event] : rows.event.length + 1;
@@ -210,6 +212,8 @@ function eventAt(s, row) {
   return e < 0 ? s.rows.folds[-e - 1].first : e;
 }
 
+// drawMessages draws the messages in view. m.blocks lists the messages in transit for every BLOCK events. A message may
+// be in several blocks, so it is stamped with the number of this drawing, and drawn only once.
 function drawMessages(s) {
   const { m, rows, app } = s;
   const lastFold = foldAt(rows, s.last), lastEvent = lastFold ? lastFold.last : rows.event[s.last];

@@ -6,10 +6,11 @@ function tellHead(m) {
   const by = h.who ? `, by ${h.who}` : "";
   byID("headline").textContent = `${h.invariant ? `invariant “${h.key}” broken` : `failed: ${h.key}`} at step ${h.step}, ${seconds(h.at)}${by}`;
   byID("message").textContent = h.message;
-  if (h.matters) tellMatters(m, byID("matters"));
+  if (h.matters) fillNeededChoices(m, byID("matters"));
   byID("source").hidden = !h.source;
   byID("lines").textContent = h.source || "";
   byID("origin").textContent = `${h.scenario}: ${h.origin}`;
+  // make(tag, text) creates an element. h.drawn has the settings that the run has drawn.
   const list = byID("facts"), add = (name, value) => list.append(make("dt", name), typeof value === "string" ? make("dd", value) : value);
   if (h.replay) add("replay", replayLine(h.replay));
   add("faults", h.faults.length ? h.faults.join("; ") : "none");
@@ -24,9 +25,9 @@ function tellHead(m) {
   }
 }
 
-// tellMatters lists the choices that the failure needs. The latest choice comes first, because it is the closest to the
-// failure.
-function tellMatters(m, line) {
+// fillNeededChoices lists the choices that the failure needs. The latest choice comes first, because it is closest to
+// the failure. m.head.matters says how many choices shrinking has left, and namedChoices finds their events.
+function fillNeededChoices(m, line) {
   const said = i => m.lanes[m.lane[i]].name === "world" ? textOf(m, i).replace(/^drawn: /, "") : `${m.lanes[m.lane[i]].name} ${textOf(m, i)}`;
   const all = namedChoices(m)[0].reverse(), timed = all.filter(i => m.step[i] > 0), settings = all.length - timed.length;
   const texts = settings > 2 ? [...timed.map(said), `${settings} settings`] : all.map(said);
@@ -80,7 +81,7 @@ function fillHelp(app) {
     canvas.style.width = canvas.style.height = "22px";
     const c = canvas.getContext("2d");
     c.scale(app.ratio, app.ratio);
-    sign(c, app.colours, kind, 11, 11, NAMED);
+    sign(c, app.colours, kind, 11, 11, NAMED); // draws the symbol; NAMED marks a choice that matters
     name.append(canvas);
     signs.append(name, make("dd", what));
   }

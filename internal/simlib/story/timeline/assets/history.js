@@ -2,6 +2,9 @@
 //
 // h is a history, with the fields of historyData in history.go, and k is the index of an operation. A mark is a moment
 // of an operation, such as its call or its end. A lane is a column of the drawing.
+// h.seen[k] is the mark of the operation's observed effect, or -1. h.broken is the operation whose response no
+// linearization explains, and h.with has the operations that contradict each other. app is the state of the page (see
+// main.js), and app.place.block is the area in which the history is drawn.
 
 const OPEN = 0, RETURNED = 1; // how an operation ended; otherwise it did not happen
 

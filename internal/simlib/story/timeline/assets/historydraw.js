@@ -1,6 +1,8 @@
 // Draws a history of client operations: a bar per operation, from its call to its response, and the linearization order
 // as a line through the bars. A lane is a column of bars. In all functions, s is the drawing state that draw.js builds,
 // c is the canvas context, h is the decoded history (see history.js), and k is the index of an operation.
+// A mark is a moment of an operation, such as its call or its end, and app.marks has the vertical position of each mark.
+// Of the helpers in other files, sign draws the symbol of an event, halo writes outlined text, and fit shortens a text.
 
 const BAR = 12, INDENT = 15; // width of the bars, and their distance from the edge of the lane
 

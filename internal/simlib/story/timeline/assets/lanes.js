@@ -4,6 +4,7 @@ const GAP = 14, TASK = 17; // in pixels: the space after an expanded node, and t
 
 // placeLanes distributes the lanes over the width: a column per node, and one more for each task of an expanded node
 // (view.wide). The history is at the right, with a column per client. m is the model; gutter is the time axis' width.
+// In the result, block is the area of the history, and tall says that the strip needs room for the names of tasks.
 function placeLanes(m, view, gutter, width, history) {
   const least = view.narrow ? 32 : 66; // minimum width of a node
 

@@ -1,5 +1,6 @@
 // The state of the timeline page, and its keyboard and pointer input. The other scripts of this folder share its scope:
 // their functions named tell... write a part of the page's text, and those named place... compute positions.
+// saidOf... return text for screen readers, and ROW is the height of a row.
 
 // app is the state of the page. Events, rows and clients' operations are identified by their index; -1 means none.
 //   focus, hover, op:  the selected event, the row under the pointer, and the selected operation
@@ -10,6 +11,9 @@
 //   asked:             an animation frame has been requested
 //   ratio:             device pixels per CSS pixel
 //   strip:             the cached picture of the overview
+//   marks:             the vertical position, in rows, of each call and response of the history
+//   model:             the run. mark has the flags of each event; an event with NOTABLE is never folded. head.failed is
+//                      the failure's event, and head.anchor is its event in the view of the race, or -1 without that view.
 //   view:              what is shown. A fold is one row that stands for several minor events. opened has the open
 //                      folds, pinned the events that are always shown, wide the nodes with a lane for each task, and
 //                      hidden the hidden kinds of events. narrow is set on a small screen.

@@ -3,6 +3,8 @@
 // In this file, h is a history of client operations; historyData in history.go describes its fields. k is the index of
 // an operation in h, and a mark is the index of a moment at which an operation is called, takes effect or ends. "The
 // order" is the linearization that was found, and h.broken is the operation whose response no linearization explains.
+// h.told is the reason for the verdict. h.with lists the operations that contradict each other, and h.against has them
+// as a set. askedOf and answerOf return the texts of an operation's input and response.
 
 // tellOperation fills the panel with the details of the selected operation.
 function tellOperation(app) {

@@ -1,4 +1,8 @@
 // The overview: a strip with the notable events of the whole run, and the part that is in view.
+//
+// app is the state of the page (see main.js), and app.ratio the number of device pixels per CSS pixel. ROW is the
+// height of a row. In the mark of an event, NAMED means that it is a choice that matters to the failure, and NOTABLE
+// that it is not folded away.
 
 // stripLength returns the pixels of the timeline that the strip represents: all rows, but at least the view's height.
 function stripLength(app) { return Math.max(app.rows.event.length * ROW, app.height, 1); }

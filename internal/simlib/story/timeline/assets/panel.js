@@ -1,5 +1,7 @@
-// The panel: details of the selected event. Here m is the model of the trace (see decode in model.js, which also has
-// the bits of m.mark), and i and j are indexes of events.
+// The panel: details of the selected event. Here m is the model of the trace (see decode in model.js), and i and j are
+// indexes of events. m.mark has bits for each event: LED if it has led to the failure, NAMED if it is a choice in the
+// failure file, NOTABLE if it is not folded away, and DIFFERS if it is the first difference from a passing run.
+// m.head.matters is a text that says how many choices shrinking has left. make creates an HTML element.
 
 const MOST_LISTED = 25;
 
@@ -76,7 +78,8 @@ function facts(list) {
   return element;
 }
 
-// messageEvents returns the send, delivery and loss events of an event's message.
+// messageEvents returns the send, delivery and loss events of an event's message. A message is [send event, end event
+// or -1, lost]. m.sentBy and m.endedBy look messages up by these events.
 function messageEvents(m, i) {
   const own = m.endedBy.get(i), send = own ? own[0] : m.sentBy.has(i) ? i : -1;
   if (send < 0) return [];

@@ -1,6 +1,7 @@
 // The view of the race: only the events that the failure depends on, with a lane (a column) for each task that has such
 // an event. In this file, m is the model of the run, h a history of clients' operations, and s the state of a drawing.
 // h.with has the operations that contradict each other, and h.broken is -1 if the history is linearizable.
+// A mark with the bit RACE belongs to the race. c is the context of the canvas, on which join draws a straight line.
 
 // makeRaceRows returns a row for each event of the race, and for each that the user has selected since. Any other event
 // belongs to the row before it.

@@ -2,6 +2,8 @@
 // canvas context, m the model of the run, place the horizontal layout, and room the available width. i is the index of
 // an event, and app.past has the events that have led to the selected event. A lane is the column of a node or a task,
 // a fold is a row that stands for several hidden events, and the gutter is the column of times on the left.
+// m.head.failed is the event at which the run has failed, and m.head.anchor the event at which the view of the race
+// shows the failure. The bit NAMED marks a choice that matters. halo writes text with an outline, and fit shortens it.
 
 function drawRow(s, row) {
   const { c, m, rows, app, colours } = s;

@@ -7,10 +7,9 @@
 //
 // In the result, event[row] is the index of an event, or -1-k for folds[k]. rowOf[i] is the row of event i.
 function makeRows(m, view) {
-  if (view.race) return makeRaceRows(m, view);
+  if (view.race) return makeRaceRows(m, view); // shows only the few events that explain the failure
   const event = [], folds = [], rowOf = new Int32Array(m.count);
-  // says[kind] is true if an event of that kind can begin a fold.
-  const says = m.kinds.map(kind => !["step", "start", "end", "choice"].includes(kind));
+  const canBeginFold = m.kinds.map(kind => !["step", "start", "end", "choice"].includes(kind));
   let fold = null;
   for (let i = 0; i < m.count; i++) {
     const kept = view.pinned.has(i) || !view.folded || (m.mark[i] & NOTABLE);
@@ -25,7 +24,7 @@ function makeRows(m, view) {
       continue;
     }
     // Steps, starts, ends and choices alone do not need a row.
-    if (fold === null && !says[m.kind[i]] && !view.opened.has(i)) {
+    if (fold === null && !canBeginFold[m.kind[i]] && !view.opened.has(i)) {
       rowOf[i] = Math.max(0, event.length - 1);
       continue;
     }

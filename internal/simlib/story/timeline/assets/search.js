@@ -18,7 +18,7 @@ function search(app, query) {
       }
     }
   }
-  app.strip = null;
+  app.strip = null; // discards the cached image of the overview, which shows the matches
   tellMatches(app);
   app.redraw();
 }

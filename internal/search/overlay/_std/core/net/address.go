@@ -131,7 +131,7 @@ func memoryFind(protocol string, from, to memoryEnd) *netFD {
 	return found[from.port%len(found)]
 }
 
-// memoryOther reports whether another process listens on a port of this machine. memoryNetwork is locked.
+// memoryOther reports whether another process listens on a port; never on a node. memoryNetwork is locked.
 func memoryOther(network string, port int) bool {
 	_, own := memoryNetwork.bound[memoryKey(network, port)]
 	if own || port > memoryFirstPort && port <= memoryNetwork.port || seededAddress() != 0 {
@@ -157,7 +157,7 @@ func (fd *netFD) memoryBind(address memoryEnd) error {
 		fd.laddr = unbound
 		return syscall.EADDRINUSE
 	}
-	fd.memory.key, fd.memory.in.boundToIPv6 = key, memoryIsOne6(address.ip)
+	fd.memory.key, fd.memory.in.boundToIPv6 = key, memoryIsOne6(address.ip) // One6: a specific IPv6 address
 	memoryNetwork.bound[key] = append(memoryNetwork.bound[key], fd)
 	return nil
 }
@@ -204,7 +204,7 @@ func memoryListen(network string, local *TCPAddr, setup memorySetup) (fd *netFD,
 	if err != nil {
 		return nil, err, true
 	}
-	if localServerAt(own) != nil {
+	if localServerAt(own) != nil { // a simulated server, such as a database, has this address
 		return nil, os.NewSyscallError("bind", syscall.EADDRINUSE), true
 	}
 	if ok, err = memoryServes("tcp", own.ip, own.port); err != nil || !ok {
@@ -300,7 +300,7 @@ func (s *memorySocket) connect(accepted *netFD) {
 	}
 }
 
-func memoryNumber(n int) string {
+func memoryNumber(n int) string { // formats n in decimal
 	if n < 10 {
 		return string(rune('0' + n))
 	}

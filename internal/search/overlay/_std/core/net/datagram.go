@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: datagram sockets in memory.
+// Added to package net by windtunnel: datagram sockets in memory. A memoryEnd is the address and port of a socket.
 
 package net
 
@@ -166,8 +166,8 @@ func (q *memoryQueue) transmit(data []byte, from, to memoryEnd, connected bool) 
 		if connected {
 			f.Conn = shm.Connected
 		}
-		seededSend(&f, data)
-		memorySent()
+		seededSend(&f, data) // passes the frame to the host
+		memorySent()         // adds the scheduling points that follow a send
 		return
 	}
 	memoryNetwork.Lock()
@@ -195,7 +195,7 @@ func (q *memoryQueue) deliver(datagram memoryDatagram) {
 
 // memoryConnectDatagrams sets the peer of a UDP socket, and binds the socket if needed. memoryNetwork is locked.
 func (fd *netFD) memoryConnectDatagrams(peer memoryEnd) error {
-	if fd.memory.key == "" {
+	if fd.memory.key == "" { // A bound socket has a key in memoryNetwork.
 		if err := fd.memoryBind(memoryEnd{}); err != nil {
 			return err
 		}

@@ -102,7 +102,7 @@ func memoryRoute(local, remote IP) (from, to IP) {
 	case !memoryIsWildcard(local) && memoryIs6(local) == memoryIs6(to):
 	case memoryIs6(to):
 		from = IPv6loopback
-	case nodeAddress(to) != 0, memoryIsEthernet(to):
+	case nodeAddress(to) != 0, memoryIsEthernet(to): // to is a node of the cluster, or the simulated eth0
 		from = nodeIP(uint64(seededEthernet()))
 	default:
 		from = IPv4(127, 0, 0, 1)

@@ -8,10 +8,10 @@ import (
 )
 
 //go:linkname seededEthernet runtime.seededEthernet
-func seededEthernet() uint32
+func seededEthernet() uint32 // the IPv4 address of the simulated eth0; 0 if the program sees the real interfaces
 
 //go:linkname seededUsesEthernet runtime.seededUsesEthernet
-func seededUsesEthernet()
+func seededUsesEthernet() // notes that the run has used the address of eth0
 
 // memoryIsEthernet reports whether an address belongs to eth0.
 func memoryIsEthernet(ip IP) bool {
@@ -41,7 +41,7 @@ func memoryInterfaces(index int) ([]Interface, []Addr) {
 	if index > 0 && index <= len(all) {
 		all, addresses = all[index-1:index], addresses[index-1:index]
 	}
-	if seededAddress() == 0 && all[0].Flags&FlagLoopback != 0 {
+	if seededAddress() == 0 && all[0].Flags&FlagLoopback != 0 { // Only a process that is not a node has IPv6.
 		addresses = append(addresses, &IPNet{IP: IPv6loopback, Mask: CIDRMask(128, 128)})
 	}
 	return all, addresses

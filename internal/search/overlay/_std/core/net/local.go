@@ -12,14 +12,14 @@ import (
 )
 
 //go:linkname seededLocal runtime.seededLocal
-func seededLocal() *shm.Local
+func seededLocal() *shm.Local // returns the simulated servers on localhost, or nil
 
 //go:linkname seededSeeks runtime.seededSeeks
-func seededSeeks(port int)
+func seededSeeks(port int) // notes an attempt to reach a port of localhost that has no server
 
 //go:linkname seededSeeksSocket runtime.seededSeeksSocket
 //go:noescape
-func seededSeeksSocket(path string)
+func seededSeeksSocket(path string) // notes an attempt to reach a server's Unix socket
 
 func localServers() []shm.LocalServer {
 	if local := seededLocal(); local != nil {
@@ -29,7 +29,7 @@ func localServers() []shm.LocalServer {
 }
 
 // localServerAt returns the server at an address, which is on this machine or on the server's own node, or nil.
-func localServerAt(to memoryEnd) *shm.LocalServer {
+func localServerAt(to memoryEnd) *shm.LocalServer { // a memoryEnd is an IP address and a port
 	servers := localServers()
 	for i := range servers {
 		s := &servers[i]
@@ -42,7 +42,7 @@ func localServerAt(to memoryEnd) *shm.LocalServer {
 }
 
 // localDial connects to a server. The connection has the addresses that were asked for.
-func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, error) {
+func localDial(ctx context.Context, p memoryPlan, s *shm.LocalServer) (*netFD, error) { // p describes the socket
 	if err := ctx.Err(); err != nil {
 		return nil, mapErr(err)
 	}

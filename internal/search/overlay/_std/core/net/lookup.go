@@ -11,7 +11,7 @@ func seededIsIsolated() bool
 
 // memoryKnown resolves localhost for the simulated network, which is in memory. It returns nil for other names.
 func memoryKnown(network, host string) []IPAddr {
-	if !seededInBubble() || !memoryIsLocalhost(host) {
+	if !seededInBubble() || !memoryIsLocalhost(host) { // seededInBubble: the goroutine runs in the simulation
 		return nil
 	}
 	switch network {

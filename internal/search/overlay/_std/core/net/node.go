@@ -263,7 +263,7 @@ func (c *nodeConnection) reset(timedOut bool) {
 	c.in.writerClosed = true
 	c.in.mu.Unlock()
 	c.out.mu.Lock()
-	c.out.readerClosed, c.out.answered = true, true
+	c.out.readerClosed, c.out.answered = true, true // answered: the writer knows that the reader is closed
 	c.out.mu.Unlock()
 	c.in.changed.Broadcast()
 	c.out.changed.Broadcast()
@@ -300,7 +300,7 @@ func nodeAccept(f *shm.Frame) {
 	c.send(shm.FrameAccepted, 0, nil)
 }
 
-// nodeDial connects to another node.
+// nodeDial connects to another node. p describes the socket that is to be connected.
 func nodeDial(ctx context.Context, p memoryPlan) (*netFD, error) {
 	client := memoryEnd{nodeIP(uint64(seededAddress())), p.local.port}
 	if client.port == 0 {

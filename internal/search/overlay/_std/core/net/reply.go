@@ -36,7 +36,7 @@ func nodePause(f *shm.Frame) {
 }
 
 // pauseReader blocks the goroutine that has just read data, if the host has paused the connection's reader. The caller
-// holds q.mu, which is released during the pause.
+// holds q.mu, which is released during the pause. q.node is the queue's connection to another node, if it has one.
 func (q *memoryQueue) pauseReader() {
 	if q.node == nil || q.node.resumed == nil {
 		return

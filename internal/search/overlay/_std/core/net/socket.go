@@ -276,7 +276,7 @@ func (s *memorySocket) close() error {
 	memoryNetwork.Lock()
 	memoryUnbind(s)
 	memoryNetwork.Unlock()
-	s.release()
+	s.release() // gives up its use of s.real
 	return nil
 }
 
@@ -335,7 +335,7 @@ func (q *memoryQueue) took(n int) {
 		return
 	}
 	if n > 0 && len(q.data) == 0 {
-		q.node.send(shm.FrameUnread, 0, nil)
+		q.node.send(shm.FrameUnread, 0, nil) // port 0: no unread data is left
 	}
 	q.taken += n
 	if q.taken >= memoryBuffer/4 {

@@ -53,9 +53,9 @@ func memoryBindUnix(network string, local *UnixAddr, fd *netFD) error {
 	return nil
 }
 
-// memoryListenUnix opens a listener, or a datagram socket.
+// memoryListenUnix opens a listener, or a datagram socket. ok is false if the caller must use a real socket.
 func memoryListenUnix(network string, local *UnixAddr) (fd *netFD, err error, ok bool) {
-	if !seededInBubble() || network == "unixpacket" || seededRealSockets() {
+	if !seededInBubble() || network == "unixpacket" || seededRealSockets() { // in the bubble: in the simulation
 		return nil, nil, false
 	}
 	address := &UnixAddr{Net: network}
@@ -92,7 +92,7 @@ func memoryFindUnix(network, name string) (fd *netFD, err error, ok bool) {
 	case seededAllowsOutside():
 		return nil, nil, false
 	}
-	seededSeeksSocket(name)
+	seededSeeksSocket(name) // notes an attempt to reach a well-known server's socket
 	return nil, memoryRefuse(network, name, syscall.ECONNREFUSED), true
 }
 
@@ -103,7 +103,7 @@ func memoryDialUnix(ctx context.Context, network string, local, remote *UnixAddr
 	if err := ctx.Err(); err != nil {
 		return nil, mapErr(err), true
 	}
-	if fd, err, ok = localDialUnix(ctx, network, remote.Name); ok {
+	if fd, err, ok = localDialUnix(ctx, network, remote.Name); ok { // the socket of a simulated server
 		return fd, err, true
 	}
 	peer, err, ok := memoryFindUnix(network, remote.Name)
@@ -150,7 +150,7 @@ func (fd *netFD) memorySendUnix(data []byte, to *UnixAddr) (int, error) {
 		return 0, os.NewSyscallError("sendto", err)
 	}
 	receiver.in.deliver(memoryDatagram{data: data, from: fd.laddr})
-	memorySent()
+	memorySent() // adds scheduling points
 	return len(data), nil
 }
 
@@ -196,6 +196,6 @@ func (fd *netFD) memoryReceiveUnix(p []byte) (int, *UnixAddr, error) {
 
 // memoryNoDescriptors returns the error for an attempt to send file descriptors to another process.
 func memoryNoDescriptors() error {
-	memoryLacks("sending a file descriptor over a unix socket")
+	memoryLacks("sending a file descriptor over a unix socket") // reports that this is not simulated
 	return os.NewSyscallError("sendmsg", syscall.EOPNOTSUPP)
 }

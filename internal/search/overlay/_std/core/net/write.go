@@ -27,7 +27,7 @@ type memoryTurn struct {
 func (fd *netFD) memoryWrite(p []byte) (int, error) { return fd.memoryWritePart(p, &memoryTurn{}) }
 
 func (fd *netFD) memoryWriteBuffers(v *Buffers) (n int64, err error) {
-	if fd.memory.out == nil && len(*v) > 1 { // The buffers form one datagram.
+	if fd.memory.out == nil && len(*v) > 1 { // The socket is no connection, so the buffers form one datagram.
 		var all []byte
 		for _, part := range *v {
 			all = append(all, part...)
@@ -91,7 +91,7 @@ func (q *memoryQueue) add(p []byte, overTCP bool) {
 		return
 	}
 	q.sent += len(p)
-	q.node.sendCallers()
+	q.node.sendCallers() // sends the writer's stack, if the host has asked for it
 	q.node.send(shm.FrameData, 0, p)
 }
 
@@ -131,7 +131,7 @@ func (s *memorySocket) writeInTurn(p []byte, turn *memoryTurn) (n int, err error
 			return len(p), nil
 		case q.writeDeadline.passed:
 			return n, poll.ErrDeadlineExceeded
-		case q.writerClosed, q.readerClosed && q.answered:
+		case q.writerClosed, q.readerClosed && q.answered: // answered: the writer knows that the reader is closed
 			return n, syscall.EPIPE
 		case len(p) == 0:
 			return n, nil
@@ -155,7 +155,7 @@ func (s *memorySocket) writeInTurn(p []byte, turn *memoryTurn) (n int, err error
 //go:norace
 func (s *memorySocket) provokesReset() bool {
 	q := s.out
-	if !q.readerClosed && q.readerShut && s.in.writerClosed {
+	if !q.readerClosed && q.readerShut && s.in.writerClosed { // readerShut is set by CloseRead.
 		q.readerClosed, q.writerClosed, q.reset = true, true, true
 	}
 	q.answered = q.answered || q.readerClosed

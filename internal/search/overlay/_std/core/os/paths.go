@@ -19,7 +19,7 @@ func seededHasFilePoints() bool
 
 //go:linkname seededIsTemporary runtime.seededIsTemporary
 //go:noescape
-func seededIsTemporary(name string) bool
+func seededIsTemporary(name string) bool // whether the name leads into the run's TMPDIR
 
 //go:linkname seededFilePoint runtime.seededFilePoint
 //go:noescape
@@ -27,7 +27,7 @@ func seededFilePoint(operation string, access shm.Access, name, second string)
 
 //go:linkname seededIsAboveCopy runtime.seededIsAboveCopy
 //go:noescape
-func seededIsAboveCopy(name, joined string) bool
+func seededIsAboveCopy(name, joined string) bool // whether name/joined is a folder above the repository's copy
 
 //go:linkname seededEnters runtime.seededEnters
 //go:noescape

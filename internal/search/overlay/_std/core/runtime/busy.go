@@ -18,7 +18,7 @@ var seededCountsAllocations bool
 // seededClockPoint adds a point, at which the goroutine can be delayed, before it reads the clock or sets a timer.
 // Calls from the simulated sockets and files get no point, because their operations must not be interrupted.
 func seededClockPoint() {
-	gp := getg()
+	gp := getg() // seededNode, below, is nil unless this process is a node of a cluster
 	if seeded.run.Flags&shm.FlagClockPoints == 0 || seeded.run.Started == 0 || seededNode != nil || gp != gp.m.curg {
 		return
 	}

@@ -24,7 +24,7 @@ var seededGuardState struct {
 
 //go:linkname seededGuardsFiles
 //go:nosplit
-func seededGuardsFiles() bool {
+func seededGuardsFiles() bool { // seededHasView: the process has zones, which limit where it may write.
 	return seededHasView() && (!seeded.on || seeded.run.Flags&shm.FlagGuardsFiles != 0)
 }
 
@@ -34,7 +34,7 @@ func seededZoneOf(path string) shm.Zone {
 	if stringslite.HasPrefix(path, "//") { // In the zones, a network path of Windows begins with one slash.
 		inZones = path[1:]
 	}
-	zone := seededZones().Of(inZones)
+	zone := seededZones().Of(inZones) // A zone is open if the run may change its paths.
 	if !zone.IsOpen() && shm.IsBelow(path, seededRealPath(&seededGuardState.temporary, gogetenv("TMPDIR"))) {
 		return shm.ZoneTemporary
 	}
@@ -61,7 +61,7 @@ func seededListChange(path string) {
 func seededRefuse(path string) {
 	systemstack(func() {
 		seededRecord(shm.EntryRefused, path, "")
-		if !seeded.on {
+		if !seeded.on { // The process has the guard, but runs without the seeded scheduler.
 			print("\n", shm.RefusedLine, path, "\n")
 		}
 		exit(shm.ExitRefused)

@@ -17,7 +17,7 @@ const (
 
 func seededNanotime() int64 { // the virtual time of the run's bubble; real time outside it
 	if seeded.on {
-		if b := seededOuter(getg().bubble); b != nil {
+		if b := seededOuter(getg().bubble); b != nil { // the run's own bubble, even within a synctest.Test
 			return b.now
 		}
 	}

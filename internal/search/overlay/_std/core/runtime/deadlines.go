@@ -49,7 +49,7 @@ func seededUserEntry(goroutine uint32) *seededTimerUser {
 	return &seededDeadlines.users[goroutine/2%uint32(len(seededDeadlines.users))]
 }
 
-// seededTracksTimers reports whether the process can have such a delay. The nodes of a cluster have pauses instead.
+// seededTracksTimers reports whether a test has begun and can have such a delay. Cluster nodes have pauses instead.
 func seededTracksTimers() bool { return seeded.on && seededNode == nil && seeded.run.Started != 0 }
 
 // seededNoteParent records which goroutine has started another one.
@@ -98,11 +98,11 @@ func seededNoteUse(gp *g, timer uint32) {
 	}
 }
 
-// seededMayHold reports whether virtual time may pass while a goroutine is delayed. It may not when the test has ended,
-// inside a synctest.Test, or when the program depends on other processes, which run in real time.
+// seededMayHold reports whether virtual time may pass while a goroutine is delayed. It may not after the test, in a
+// synctest.Test (inner), while time passes only if all goroutines wait (exact), or with other, real-time processes.
 func seededMayHold(b *synctestBubble) bool {
 	return seededWaits.ended == 0 && !b.seeded.inner && b.seeded.exact == 0 &&
-		!seededWaits.started && !seededWaits.reached
+		!seededWaits.started && !seededWaits.reached // It has not started or contacted another process.
 }
 
 // seededNextDeadline returns the earliest pending timer until which a goroutine can be delayed, if there is one.
@@ -152,7 +152,7 @@ func seededHold(gp *g, b *synctestBubble) {
 	if taken := &run.TakenDelays[run.Taken-1]; taken.Kind == shm.Deadline {
 		taken.Length = uint64(until.when - b.now)
 	}
-	if run.ModuleLen != 0 {
+	if run.ModuleLen != 0 { // The run records the points that goroutines visit.
 		s := &gp.seeded
 		seededAddVisit(shm.Visit{Goroutine: s.id, Point: s.points, Access: shm.Holds, Timer: until.tag()})
 	}
@@ -165,7 +165,7 @@ func seededCheckHold(b *synctestBubble) {
 	if gp == nil || gp.seeded.place <= b.now || *seededDeadlineEntry(until.timer) == until && seededMayHold(b) {
 		return
 	}
-	gp.seeded.place = b.now
+	gp.seeded.place = b.now // place is the virtual time until which gp is delayed.
 	for slot := range b.seeded.runnable.used {
 		if b.seeded.runnable.at(slot) == gp {
 			b.seeded.runnable.set(slot, gp)

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: the record of delays and events, with their stacks.
+// Added to package runtime by windtunnel: the record of delays and events, with stacks. "seeded" marks added names.
 
 package runtime
 
@@ -12,7 +12,7 @@ type seededTaken shm.Point
 
 // seededTake records a delay.
 func seededTake(gp *g, b *synctestBubble, point uint32, kind uint64) {
-	run := seeded.run
+	run := seeded.run // the run's record, in memory that is shared with windtunnel
 	if run.Taken == shm.MaxDelays {
 		return
 	}
@@ -25,7 +25,7 @@ func seededTake(gp *g, b *synctestBubble, point uint32, kind uint64) {
 func (t *seededTaken) fill(gp *g, b *synctestBubble, point uint32, kind uint64, pc, sp uintptr) {
 	t.Delay = shm.Delay{Goroutine: uint64(gp.seeded.id), Point: uint64(point), Kind: kind}
 	t.At = uint64(b.now - b.seeded.began)
-	t.Holds, t.TextLen = 0, 0
+	t.Holds, t.TextLen = 0, 0 // Holds becomes 1 if a delay in Unlock makes a TryLock fail
 	if seeded.run.Flags&shm.FlagDescribe != 0 {
 		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
 		systemstack(func() { t.describe(gp, point, pc, sp) })

@@ -1,5 +1,5 @@
 // Added to package runtime by windtunnel: when files were changed, in the program's virtual time. The file system
-// itself has real times.
+// itself has real times. seeded is the state of the run, and the names that windtunnel adds begin with that word.
 
 package runtime
 
@@ -58,7 +58,7 @@ func seededFileTime(device, inode uint64, stamp int64) int64 {
 	if !seeded.on || seeded.bubble == nil || seededOwnsDisk() { // a simulated disk already has virtual times
 		return stamp
 	}
-	if seeded.run.Started == 0 {
+	if seeded.run.Started == 0 { // No test has begun, so record that the process's start has read the time of a file.
 		seeded.run.Start.Clock |= shm.ClockOfFiles
 	}
 	if _, set := seededFileOf(seededSet, uint64(stamp)); set {

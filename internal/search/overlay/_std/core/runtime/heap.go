@@ -29,7 +29,7 @@ func seededCollect() {
 	if raceenabled && seeded.regions*seededRaceRegion >= 0xf<<32 {
 		return // no addresses are left for another heap
 	}
-	seeded.collecting = gp
+	seeded.collecting = gp // seeded is the state of the run
 	GC()
 	// Free the GC work buffers now. The sweeper would free them at a random moment, and the program would reuse their
 	// pages.
@@ -120,7 +120,7 @@ func seededMoveHeap() {
 	unlock(&allglock)
 	systemstack(func() {
 		pp := getg().m.p.ptr()
-		seededDropWaiters(pp)
+		seededDropWaiters(pp) // empties the cache of sudogs
 		pp.deferpool = pp.deferpoolbuf[:0]
 		lock(&sched.gFree.lock)
 		ended := pp.gFree.size + sched.gFree.stack.size + sched.gFree.noStack.size // NumGoroutine subtracts them

@@ -86,13 +86,13 @@ func seededIdentify(gp *g, b *synctestBubble) {
 		gp.seeded.inClient, gp.seeded.ofClient = false, seededServesClient(gp, starter)
 		seededNoteParent(gp, starter)
 	}
-	rank := seededKind(gp, 0)
+	rank := seededKind(gp, 0) // At point 0, the start, the kind of delay is a rank.
 	if rank == 0 && starter != nil && seededHasTargets(gp) {
-		rank = seededTargetKind(gp, 0, starter.sched.bp)
+		rank = seededTargetKind(gp, 0, starter.sched.bp) // A target is a line with delays.
 	}
 	if rank != 0 {
 		gp.seeded.rank = uint32(rank)
-		seededTake(gp, b, 0, rank)
+		seededTake(gp, b, 0, rank) // Record the rank as a delay.
 	}
 }
 
@@ -111,7 +111,7 @@ func seededNamesNext(test string) {
 // name gives a goroutine its number, and finds its delays.
 func (s *seededG) name(id uint32) {
 	run := seeded.run
-	low, high := uint64(0), run.Given
+	low, high := uint64(0), run.Given // Given is the number of GivenDelays.
 	for low < high {
 		middle := (low + high) / 2
 		if run.GivenDelays[middle].Goroutine < uint64(id) {
@@ -130,7 +130,7 @@ func seededNewTimer() seededTimer {
 		return seededTimer{}
 	}
 	t := seededTimerOf(gp.bubble)
-	if seeded.run.Started == 0 {
+	if seeded.run.Started == 0 { // No test has started yet.
 		return t
 	}
 	gp.seeded.timers++

@@ -20,7 +20,7 @@ func seededLocal() *shm.Local {
 // seededLocalBegin is called before the packages are initialised: they may already use the servers.
 func seededLocalBegin() {
 	if seededLocal() != nil {
-		seededStartServing()
+		seededStartServing() // the node begins to take part in the cluster
 	}
 }
 

@@ -35,9 +35,9 @@ func seededNodeBegin() {
 	if seededNode == nil {
 		return
 	}
-	if seededNode.Program != 0 {
+	if seededNode.Program != 0 { // an ordinary program, and not a test binary
 		seededBegin()
-		getg().seeded.runner = false
+		getg().seeded.runner = false // Unlike the goroutine that starts tests, main may be delayed.
 	}
 	seededStartServing()
 }
@@ -64,7 +64,7 @@ func seededTagged(id uint32) uint32 {
 // seededServe makes the node run in the windows of virtual time that the host grants.
 func seededServe() {
 	node, gp := seededNode, getg()
-	gp.seeded.exempt = true
+	gp.seeded.exempt = true // This goroutine is never delayed.
 	for {
 		seededSleepUntil(node.Until)
 		if !seededExchange(gp.bubble) {
@@ -99,7 +99,7 @@ func seededSleepUntil(t uint64) {
 func seededExchange(b *synctestBubble) bool {
 	node := seededNode
 	node.Next = seededNext(b)
-	seededWatchPolling(b)
+	seededWatchPolling(b) // tells the host of a goroutine that keeps the node busy
 	seededAwaitWindow(node)
 	lock(&b.mu)
 	paused := int64(node.Now) > b.now
@@ -108,7 +108,7 @@ func seededExchange(b *synctestBubble) bool {
 	if paused {
 		Gosched() // timers that were due meanwhile fire in the next step
 	}
-	return node.Stuck == 0
+	return node.Stuck == 0 // The host sets Stuck if nothing will ever happen in the cluster.
 }
 
 // seededNext returns the time of the next event in this process, assuming that no frame arrives.
@@ -122,7 +122,7 @@ func seededNext(b *synctestBubble) uint64 {
 	if next == 0 {
 		next = 1<<64 - 1
 	}
-	if seededOthers() {
+	if seededOthers() { // The program may wait for other processes.
 		next = min(next, uint64(b.now+seededNodePolls))
 	}
 	return max(next, uint64(b.now))
@@ -132,7 +132,7 @@ func seededNext(b *synctestBubble) uint64 {
 //
 //go:linkname seededSend
 func seededSend(frame *shm.Frame, data []byte) {
-	if !seededSecondModel() {
+	if !seededSecondModel() { // not a replay of a failure that an earlier version of the simulation has recorded
 		seededStartServing() // A package that is being initialised may wait for the reply.
 	}
 	node, size := seededNode, uint64(unsafe.Sizeof(*frame))

@@ -21,7 +21,7 @@ func seededWatchPolling(b *synctestBubble) {
 			busiest = gp
 		}
 	}
-	operations := seeded.run.Points + seeded.run.Steps
+	operations := seeded.run.Points + seeded.run.Steps // seeded is the state of the simulated run.
 	if busiest == nil {
 		seededIdleAt = operations
 	}
@@ -30,7 +30,7 @@ func seededWatchPolling(b *synctestBubble) {
 	}
 	systemstack(func() {
 		var stack unwinder
-		var pcs [16]uintptr
+		var pcs [16]uintptr // They go into a seededTaken, the record of a scheduling point for the host.
 		stack.init(busiest, unwindSilentErrors)
 		(*seededTaken)(&seededNode.Polling).writeStack(pcs[:tracebackPCs(&stack, 0, pcs[:])],
 			"runtime.", "sync.", "sync/", "internal/", "time.", "context.")

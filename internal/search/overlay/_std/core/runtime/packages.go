@@ -48,11 +48,11 @@ func seededInitPackages() {
 //go:linkname seededOpens
 func seededOpens(path string) {
 	if seededIsTestdata(path) {
-		seededUses(shm.UsesTestdata)
+		seededUses(shm.UsesTestdata) // records that the test reads its testdata
 	}
 	p := &seededPackage
 	if p.initialiser == nil || p.readsProc || seededSecondModel() {
-		return
+		return // seededSecondModel: replays of failures from earlier versions of the simulation lack this rule.
 	}
 	if path == "/proc" || stringslite.HasPrefix(path, "/proc/") {
 		p.readsProc, p.held = true, 0
@@ -83,7 +83,7 @@ func seededForgetProc() {
 		mcall(gosched_m)
 	}
 	if !raceenabled { // Under the race detector, the address space allows only a few moves of the heap.
-		seededMoveHeap()
+		seededMoveHeap() // makes later addresses independent of earlier allocations
 	}
 	seeded.run.Points, seeded.mapped = p.points, p.mapped
 	p.initialiser.seeded.draws = p.draws + seededProcDraws

@@ -41,7 +41,7 @@ func seededFilePoint(operation string, access shm.Access, name, second string) {
 		if second != "" {
 			objects[2], objects[3] = seededPathObjects(second, changesFolder)
 		}
-		if seededLogs() && !gp.seeded.exempt {
+		if seededLogs() && !gp.seeded.exempt { // an exempt goroutine is never delayed or recorded
 			entry := seededLogEntry(gp, shm.NamesPaths)
 			entry.Point++
 			entry.Objects, entry.Stack = objects, seededLogPaths(operation, name, second, &objects)
@@ -49,7 +49,7 @@ func seededFilePoint(operation string, access shm.Access, name, second string) {
 	})
 	before := gp.seeded.points
 	seededPointAt(uintptr(objects[0]), access, nil, 0)
-	if gp.seeded.points != before && seeded.run.ModuleLen != 0 && !gp.seeded.exempt {
+	if gp.seeded.points != before && seeded.run.ModuleLen != 0 && !gp.seeded.exempt { // ModuleLen 0: no visits
 		frame := getfp()
 		systemstack(func() { seededVisitPaths(gp, frame, operation, access, &objects) })
 	}
@@ -75,7 +75,7 @@ func seededPortablePath(name string) (start, path string) {
 	if isTemporary {
 		return "$TMPDIR", path[len(seededResolveIn(&seededView.temporary, gogetenv("TMPDIR"))):]
 	}
-	if first := seededZones().Folder(shm.ZoneStart); shm.IsBelow(path, first) {
+	if first := seededZones().Folder(shm.ZoneStart); shm.IsBelow(path, first) { // the first working directory
 		return ".", path[len(first):]
 	}
 	if home := seededZones().Folder(shm.ZoneHome); shm.IsBelow(path, home) {

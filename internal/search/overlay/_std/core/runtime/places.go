@@ -42,7 +42,7 @@ var seededPlaces struct {
 
 // seededNotePlace is called at each point. Its frame is small, so that it makes no stack grow in a run without holds.
 func seededNotePlace(gp *g, b *synctestBubble) {
-	if seededNode != nil && seededNode.Places.Counts && seededMayDelay(gp) {
+	if seededNode != nil && seededNode.Places.Counts && seededMayDelay(gp) { // Counts: counting is switched on
 		seededPassPlace(gp, b)
 	}
 }
@@ -178,14 +178,14 @@ func seededFindPlace(places *shm.Places, lines [2]seededLine, pcs [2]uintptr) in
 			return at
 		}
 	}
-	at := int(places.Seen)
+	at := int(places.Seen) // Seen is the number of places so far.
 	if at == shm.MaxPlaces {
 		return -1
 	}
 	places.Seen++
 	own := &seededPlaces.all[at]
 	index[slot], own.lines = uint16(at+1), lines
-	for i := range uint16(places.Planned) {
+	for i := range uint16(places.Planned) { // Planned is the number of holds.
 		if seededWaitsAt(&places.Holds[i], lines) {
 			if own.end == 0 {
 				own.first = i

@@ -27,13 +27,13 @@ func seededKind(gp *g, point uint32) uint64 {
 	}
 	run, id := seeded.run, uint64(gp.seeded.id)
 	for at := uint64(gp.seeded.given); at < run.Given && run.GivenDelays[at].Goroutine == id; at++ {
-		given := &run.GivenDelays[at]
+		given := &run.GivenDelays[at] // a delay that the host has prescribed, as for a replay
 		if given.Point > uint64(point) {
 			break
 		}
 		gp.seeded.given = uint32(at) + 1
 		// At point 0, Kind is a rank (a scheduling priority), which must not be mistaken for shm.Deadline.
-		isRank := point == 0 && !seededThirdModel()
+		isRank := point == 0 && !seededThirdModel() // seededThirdModel: a replay of simulation version 1 to 3
 		if given.Point == uint64(point) && (isRank || given.Kind != shm.Deadline || seededCanHold(gp)) {
 			return given.Kind
 		}
@@ -43,12 +43,12 @@ func seededKind(gp *g, point uint32) uint64 {
 	}
 	drawn := seededHash(run.DelaySeed, id, uint64(point))
 	switch {
-	case point == 0 && run.Ranked != 0 && drawn%run.Ranked == 0:
+	case point == 0 && run.Ranked != 0 && drawn%run.Ranked == 0: // one in Ranked goroutines gets a rank
 		return 1 + drawn>>32%shm.MaxRank
 	case point == 0:
 		return 0
 	case run.Deadline != 0 && drawn>>40%run.Deadline == 0 && seededCanHold(gp):
-		return shm.Deadline
+		return shm.Deadline // the goroutine is held until a timer fires
 	case (run.Every == 0 || drawn%run.Every != 0) && (run.Early == 0 || drawn%(run.Early*uint64(point)) != 0):
 		return 0
 	case drawn>>32%4 == 0:
@@ -116,16 +116,16 @@ func seededSelects(first *scase, sends, receives int) {
 // entry per channel, with the sends first. object is 0 for a select statement.
 func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) {
 	gp := getg()
-	b := seededOuter(gp.bubble)
+	b := seededOuter(gp.bubble) // the outer synctest bubble, if they are nested
 	if !seeded.on || b == nil || gp != gp.m.curg || gp.m.locks != 0 || gp.m.preemptoff != "" || gp == b.root {
 		return
 	}
 	run := seeded.run
-	if seeded.mapped > max(seededMaxGarbage, seeded.live) {
+	if seeded.mapped > max(seededMaxGarbage, seeded.live) { // bytes mapped since, and in use after, the last GC
 		seededCollect()
 	}
 	if seededHasDocker() && seededSkipsPoint(gp) || seededIsForeignPoint() {
-		return
+		return // The operation belongs to a Docker client, or exists only on Windows.
 	}
 	run.Points++
 	if run.Started == 0 {
@@ -143,15 +143,15 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 	}
 	for _, c := range cases {
 		if c.c != nil && c.c.timer != nil && c.c.timer.period == 0 {
-			seededNoteUse(gp, c.c.timer.seeded.id)
+			seededNoteUse(gp, c.c.timer.seeded.id) // records that the goroutine uses this timer
 		}
 	}
 	kind := seededKind(gp, gp.seeded.points)
-	if kind == 0 && seededHasTargets(gp) {
+	if kind == 0 && seededHasTargets(gp) { // A target is a source line at which delays are aimed.
 		frame := getfp()
 		systemstack(func() { kind = seededTargetKind(gp, gp.seeded.points, frame) })
 	}
-	if kind != 0 && gp.seeded.included {
+	if kind != 0 && gp.seeded.included { // included: it was exempt until package reflect called the test
 		pc, sp := sys.GetCallerPC(), sys.GetCallerSP()
 		systemstack(func() {
 			if seededIsCalling(gp, pc, sp) {
@@ -161,10 +161,10 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 	}
 	if kind != 0 {
 		seededCollectInDelay()
-		if gp.seeded.unlocks {
+		if gp.seeded.unlocks { // the point is in Mutex.Unlock
 			seededAddHolder(gp, object, kind)
 		}
-		seededTake(gp, b, gp.seeded.points, kind)
+		seededTake(gp, b, gp.seeded.points, kind) // records the delay
 		if seededLogs() {
 			frame := getfp()
 			systemstack(func() { seededLogPoint(gp, shm.IsDelayed, frame, object, access, cases) })
@@ -178,10 +178,10 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 		frame := getfp()
 		systemstack(func() { seededLogPoint(gp, shm.Performs, frame, object, access, cases) })
 	}
-	if run.ModuleLen != 0 && seededHasVisits(gp) && !shm.IsPath(uint64(object)) { // See seededVisitPaths.
+	if run.ModuleLen != 0 && seededHasVisits(gp) && !shm.IsPath(uint64(object)) { // For files, see seededVisitPaths.
 		// On the goroutine's own stack this could make the stack grow, which would move the program's data.
 		frame := getfp()
-		systemstack(func() { seededVisit(gp, frame, object, access, cases, sends) })
+		systemstack(func() { seededVisit(gp, frame, object, access, cases, sends) }) // records the point
 	}
 }
 
@@ -200,7 +200,7 @@ func seededGivesWay(gp *g, b *synctestBubble, kind uint64) bool {
 		if gp.seeded.rank != 0 {
 			gp.seeded.delay(seededYielded)
 		}
-		if b.seeded.exact == 0 {
+		if b.seeded.exact == 0 { // Otherwise time passes only while all goroutines wait.
 			lock(&b.mu)
 			b.now += seededMaxPoints * seededPointTime
 			unlock(&b.mu)

@@ -28,7 +28,7 @@ func seededEnqueue(gp *g) {
 	}
 	if seeded.preempted == gp.seeded.id {
 		seeded.preempted = 0
-	} else if seeded.run.ModuleLen != 0 && seeded.run.Started != 0 {
+	} else if seeded.run.ModuleLen != 0 && seeded.run.Started != 0 { // the run records visits, such as this wake-up
 		systemstack(func() { seededWake(gp) })
 	} else if seededLogs() {
 		systemstack(func() { seededLogWake(gp) })
@@ -39,7 +39,7 @@ func seededEnqueue(gp *g) {
 	if gp.seeded.rank != 0 && gp.seeded.delayed == 0 {
 		gp.seeded.delay(int64(gp.seeded.rank))
 	}
-	if gp == seeded.collecting {
+	if gp == seeded.collecting { // it collects garbage, and no other goroutine may run meanwhile
 		seeded.collectorReady = true
 	} else {
 		b.seeded.runnable.push(gp)
@@ -87,7 +87,7 @@ func seededDequeue() *g {
 		seeded.collectorReady = false
 		return seededEndDelay(gp)
 	}
-	seededNotice()
+	seededNotice() // wakes the goroutines whose descriptors have become ready
 	if b.seeded.runnable.empty() {
 		return nil
 	}
@@ -150,11 +150,11 @@ func seededExhaust(b *synctestBubble) *g {
 }
 
 // seededPick removes the goroutine that has waited longest and is not delayed. If all are delayed, it removes the
-// goroutine with the lowest seededG.place.
+// goroutine with the lowest seededG.place. seededDeadlines.held is the goroutine that is delayed until a timer fires.
 func seededPick(b *synctestBubble) *g {
 	queue := &b.seeded.runnable
 	for {
-		seededCheckHold(b)
+		seededCheckHold(b) // ends a delay until a deadline early, if its timer was stopped or reset
 		slot, allDelayed := queue.first(seededUsed())
 		first := queue.at(slot)
 		if !allDelayed {

@@ -80,8 +80,8 @@ func seededNoteSeed() {
 //go:linkname seededNoteDraw
 //go:nosplit
 func seededNoteDraw() {
-	if seeded.on && seeded.run.Started == 0 {
-		seededUses(shm.UsesStartRandom)
+	if seeded.on && seeded.run.Started == 0 { // No test has started yet.
+		seededUses(shm.UsesStartRandom) // Record that the initialization uses random numbers.
 	}
 }
 

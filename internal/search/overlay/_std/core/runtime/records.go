@@ -167,9 +167,9 @@ func seededUses(uses shm.Uses) {
 }
 
 // seededNoteGoroutine is called when a goroutine runs during a test. Before the first garbage collection, the
-// goroutines for finalizers have nothing to do.
+// goroutines for finalizers, which seededJoins recognizes, have nothing to do.
 func seededNoteGoroutine(gp *g) {
-	if seeded.run.Records.Uses.Has(shm.UsesGoroutines) || gp.seeded.runner {
+	if seeded.run.Records.Uses.Has(shm.UsesGoroutines) || gp.seeded.runner { // the runner starts the tests
 		return
 	}
 	isIdle := seededJoins(gp) && seededNode == nil && memstats.numgc == 0
@@ -207,5 +207,5 @@ func (*Frames) SeededSteps() int {
 // SeededExempt sets whether the running goroutine, and the goroutines that it starts, are exempt from delays.
 func (*Frames) SeededExempt(exempt bool) {
 	gp := getg()
-	gp.seeded.exempt, gp.seeded.included = exempt, !exempt
+	gp.seeded.exempt, gp.seeded.included = exempt, !exempt // included marks a goroutine that is no longer exempt
 }

@@ -79,9 +79,9 @@ var seededInitDone func()
 // seededMain initialises all packages and runs the main function. It is the first goroutine of the bubble, and does not
 // return.
 func seededMain() {
-	seededMoveHeap() // packages keep maps whose keys are pointers to what they have allocated in their initialisation
-	seededLocalBegin()
-	seededServerBegin()
+	seededMoveHeap()    // packages keep maps whose keys point to what they have allocated in their initialisation
+	seededLocalBegin()  // prepares access to the test's local database servers
+	seededServerBegin() // prepares the process for its work as a run server
 	seededInitPackages()
 	inittrace.active = false
 	seededInitDone()
@@ -136,7 +136,7 @@ func seededBegin() uint64 {
 		run.Points = 0
 		b.seeded.began = b.now
 	}
-	b.seeded.random = seededHash(run.Seed+run.LateSeed, run.Started, 0)
+	b.seeded.random = seededHash(run.Seed+run.LateSeed, run.Started, 0) // LateSeed takes effect only after the start
 	b.seeded.others = b.total
 	seededWaits.ended = 0
 	forEachG(func(gp *g) {
@@ -233,7 +233,7 @@ func seededAllowsOutside() bool {
 	if seededIsIsolated() {
 		return false
 	}
-	seededWaits.reached = true
+	seededWaits.reached = true // the program has tried to reach another process
 	return true
 }
 

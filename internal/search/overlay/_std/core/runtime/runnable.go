@@ -19,12 +19,12 @@ type seededQueue struct {
 	size    int32 // the number of goroutines
 }
 
-// seededQueueEntry has the lowest seededG.delayed and seededG.place of the goroutines below it.
+// seededQueueEntry has the minimum of two fields over the goroutines below it: delayed and place.
 type seededQueueEntry struct {
 	_       sys.NotInHeap
 	gp      guintptr // only in a leaf; 0 if the slot is free
-	delayed uint64
-	place   int64
+	delayed uint64   // the step until which a goroutine is delayed
+	place   int64    // its rank among the delayed goroutines; the lowest runs first
 }
 
 // hold makes a leaf the slot of gp, or a free slot if gp is nil.

@@ -14,7 +14,7 @@ import (
 //go:linkname seededSplit
 func seededSplit() uint8 {
 	run := seeded.run
-	split := run.Splits[run.LongWrites%shm.SplitGroups]
+	split := run.Splits[run.LongWrites%shm.SplitGroups] // the choices for long writes, used round-robin
 	run.LongWrites++
 	return split
 }

@@ -44,7 +44,7 @@ func seededPreemptsStart(b *synctestBubble) bool {
 // seededEndStart is called before the first test begins. In a run server it returns once for each run.
 func seededEndStart() {
 	seeded.startEnded = true
-	seededMoveHeap()
+	seededMoveHeap() // makes the addresses of later allocations independent of the start
 	run := seeded.run
 	if seededNode != nil {
 		return
@@ -56,8 +56,8 @@ func seededEndStart() {
 	if !seededThirdModel() {
 		run.ReadsClock = 0
 	}
-	seededShareStart()
-	seeded.random += run.LateSeed * 0x9e3779b97f4a7c15
+	seededShareStart()                                 // a run server waits here, and continues once for each run
+	seeded.random += run.LateSeed * 0x9e3779b97f4a7c15 // LateSeed takes effect only after the start
 	seeded.bubble.seeded.random = seededHash(run.Seed+run.LateSeed, run.Started, 0)
 	if run.Server.VariableLen != 0 {
 		systemstack(seededSetLateVariable)

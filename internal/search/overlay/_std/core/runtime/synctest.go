@@ -44,8 +44,8 @@ func seededVisible(b *synctestBubble) *synctestBubble {
 	return b
 }
 
-// The next three methods count a goroutine in its bubble and then in the outer bubble. In this order, a goroutine that
-// the inner bubble wakes is runnable before the outer bubble checks whether all are idle.
+// The next three methods call Go's originals (renamed seededCount etc.) for a bubble and then for the outer bubble. So
+// a goroutine that the inner bubble wakes is runnable before the outer bubble checks whether all are idle.
 
 func (b *synctestBubble) changegstatus(gp *g, oldval, newval uint32) {
 	b.seededCount(gp, oldval, newval)
@@ -71,7 +71,7 @@ func (b *synctestBubble) decActive() {
 // seededTimerOf returns the state of a new timer of a bubble, which may be nil.
 func seededTimerOf(b *synctestBubble) seededTimer {
 	if b != nil && b.seeded.inner {
-		return seededTimer{fired: seededInnerTimer}
+		return seededTimer{fired: seededInnerTimer} // fired counts the firings, and also holds flags
 	}
 	return seededTimer{}
 }

@@ -17,7 +17,7 @@ func seededNested(b *synctestBubble, f func()) {
 		<-b.seeded.turn
 	}
 	if b.seeded.exact == 0 {
-		b.seeded.shift = seededNestedEpoch - b.now
+		b.seeded.shift = seededNestedEpoch - b.now // the offset of the test's wall clock
 	}
 	b.seeded.exact++
 	gp.seeded.nested = true
@@ -30,7 +30,7 @@ func seededNested(b *synctestBubble, f func()) {
 		}
 	}()
 	f()
-	if seededNestedRunnable(b) && !b.waiting && !seededFirstModel() {
+	if seededNestedRunnable(b) && !b.waiting && !seededFirstModel() { // the first model is simulator version 1
 		synctestWait()
 	}
 }

@@ -17,7 +17,7 @@ var seededTargets struct {
 	}
 }
 
-// seededHasTargets reports whether a target may delay a goroutine.
+// seededHasTargets reports whether a target may delay a goroutine. A target fires at one in Every points; 0: unused.
 func seededHasTargets(gp *g) bool {
 	return seeded.run.Targets[0].Every != 0 && seededMayDelay(gp) && seededMayDraw()
 }
@@ -29,11 +29,11 @@ func seededTargetKind(gp *g, point uint32, frame uintptr) uint64 {
 		t := &seeded.run.Targets[i]
 		if t.Every == 0 || seededTargets.taken[i] == t.Most || (t.Ranks != 0) != (point == 0) ||
 			seededHash(t.Seed, uint64(gp.seeded.id), uint64(point))%t.Every != 0 {
-			continue
+			continue // A target with Ranks applies only at point 0, and any other target only at later points.
 		}
 		if seededIsAtTarget(i, frame) && (point == 0 || t.Kind != shm.Deadline || seededCanHold(gp)) {
 			seededTargets.taken[i]++
-			return t.Kind
+			return t.Kind // shm.Deadline is a delay until a timer fires, for which seededCanHold is needed
 		}
 	}
 	return 0

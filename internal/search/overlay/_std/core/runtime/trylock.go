@@ -41,7 +41,7 @@ func seededUnlocked(mutex uintptr) {
 
 // seededAddHolder is called before a delay in Unlock is recorded. For half of the kinds of delay, gp becomes a holder.
 func seededAddHolder(gp *g, mutex uintptr, kind uint64) {
-	h, taken := &seededHolders, seeded.run.Taken
+	h, taken := &seededHolders, seeded.run.Taken // the number of delays so far
 	if kind%2 == shm.Yield%2 && h.count < len(h.all) && taken < shm.MaxDelays && !seededThirdModel() {
 		h.all[h.count] = seededHolder{mutex, gp.goid, taken}
 		h.count++
@@ -64,8 +64,8 @@ func seededDropHolder(mutex uintptr, goroutine uint64) {
 //
 //go:linkname seededTries
 func seededTries(mutex uintptr) (held bool) {
-	const locked = 1 // the lowest bit of a mutex
-	seededAddedPoint(mutex, true)
+	const locked = 1              // the lowest bit of a mutex
+	seededAddedPoint(mutex, true) // a point, unless seededThirdModel: a failure of version 1 to 3 is replayed
 	for _, holder := range seededHolders.all[:seededHolders.count] {
 		if holder.mutex == mutex && *(*int32)(unsafe.Pointer(mutex))&locked == 0 {
 			seeded.run.TakenDelays[holder.delay].Holds = 1

@@ -19,7 +19,7 @@ var seededView struct {
 	folder, path, temporary [shm.MaxPath]byte // path and temporary are scratch space.
 }
 
-// seededPlainZones says where a process may write if it has the guard against writes, but no seeded scheduler.
+// seededPlainZones lists where a process may write (its zones) if it has the guard, but no seeded scheduler.
 var seededPlainZones shm.Zones
 
 //go:nosplit
@@ -28,7 +28,7 @@ func seededHasView() bool {
 }
 
 func seededZones() shm.Zones {
-	if !seeded.on {
+	if !seeded.on { // seeded is the state of windtunnel's scheduler.
 		return seededPlainZones
 	}
 	return shm.Zones(unsafe.String(&seeded.run.Zones[0], seeded.run.ZonesLen))
@@ -42,7 +42,7 @@ func seededHome() string { return seededZones().Folder(shm.ZoneHome) }
 func seededResolveIn(buffer *[shm.MaxPath]byte, name string) string {
 	folder := unsafe.String(&seededView.folder[0], seededView.folderLen)
 	if !seededView.hasMoved {
-		folder = seededZones().Folder(shm.ZoneStart)
+		folder = seededZones().Folder(shm.ZoneStart) // the first working directory
 	}
 	return unsafe.String(&buffer[0], len(shm.ResolvePath(buffer, folder, name, seededSeparator)))
 }
@@ -62,7 +62,7 @@ func seededIsAboveCopy(name, joined string) (is bool) {
 	if !seeded.on || !seededHasView() {
 		return false
 	}
-	systemstack(func() {
+	systemstack(func() { // ZoneCopy is the copy, and ZoneAround the folder that has the copy and the links.
 		if root := seededZones().Folder(shm.ZoneCopy); root != "" {
 			path := seededResolveIn(&seededView.path, name)
 			path = path[:len(shm.ResolvePath(&seededView.temporary, path, joined, seededSeparator))]
@@ -77,7 +77,7 @@ func seededSourceInCopy(file string) string {
 	if !seededHasView() {
 		return file
 	}
-	zones := seededZones()
+	zones := seededZones() // ZoneSource is the original repository. A zone is open if the run may write to it.
 	if source := zones.Folder(shm.ZoneSource); shm.IsBelow(file, source) && !zones.Of(file).IsOpen() {
 		return zones.Folder(shm.ZoneCopy) + file[len(source):]
 	}

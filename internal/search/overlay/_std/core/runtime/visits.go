@@ -120,8 +120,8 @@ func seededLineHash(file string, line int) uint32 {
 	return uint32(seededHash(hash, uint64(line), 0)) | 1
 }
 
-// seededVisitAt returns a visit with the lines of a stack, which begins at a frame pointer. ok is false for an
-// operation of a sync.Pool, which affects no other goroutine of the program.
+// seededVisitAt returns a visit with hashes of a stack's lines: Site for the module, Dependency for other modules, and
+// Inner for the library line that synchronises. ok is false for a sync.Pool, which affects no other goroutine.
 func seededVisitAt(gp *g, frame uintptr) (v shm.Visit, ok bool) {
 	v = shm.Visit{Goroutine: gp.seeded.id, Point: gp.seeded.points}
 	own, foreign, inTesting := 0, 0, false

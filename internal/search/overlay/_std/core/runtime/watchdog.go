@@ -20,7 +20,7 @@ func seededWatch(now int64) bool {
 		return false
 	}
 	if progress := seeded.run.Steps + seeded.run.Points + 1; progress != seeded.watched {
-		seeded.watched, seeded.watchedAt, seeded.watchedCPU = progress, now, 0
+		seeded.watched, seeded.watchedAt, seeded.watchedCPU = progress, now, 0 // the test has made progress now
 		return true
 	}
 	if !seeded.watchdogOn || now-seeded.watchedAt < 1e9 {
@@ -45,7 +45,7 @@ func seededWatch(now int64) bool {
 }
 
 // seededBlocked reports whether a thread has waited in one system call for so long that other goroutines must run, or
-// must notice that their descriptors are ready.
+// must notice that their descriptors are ready. The limit is seededMaxCall. seededSleeps excludes waits for a CPU.
 func seededBlocked(now int64) bool {
 	if now-seeded.watchedAt < seededMaxCall || !seededRunnable() && !netpollAnyWaiters() {
 		return false

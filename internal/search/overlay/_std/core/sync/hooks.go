@@ -20,9 +20,9 @@ func seededSignals(object uintptr)
 func seededAwaits(object uintptr)
 
 //go:linkname seededUnlocked runtime.seededUnlocked
-func seededUnlocked(mutex uintptr)
+func seededUnlocked(mutex uintptr) // the point of Mutex.Unlock
 
 //go:linkname seededTries runtime.seededTries
-func seededTries(mutex uintptr) (held bool)
+func seededTries(mutex uintptr) (held bool) // for TryLock; held: a delayed goroutine counts as the holder
 
 func (m *Mutex) seededAddress() uintptr { return uintptr(unsafe.Pointer(m)) }

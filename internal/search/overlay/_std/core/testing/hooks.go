@@ -16,19 +16,19 @@ import (
 func seededOn() bool
 
 //go:linkname seededBegin runtime.seededBegin
-func seededBegin() uint64
+func seededBegin() uint64 // returns a goroutine ID that is below all later IDs
 
 //go:linkname seededSelection runtime.seededSelection
-func seededSelection() string
+func seededSelection() string // the name and the pattern of the test that the host selects
 
 //go:linkname seededNamesNext runtime.seededNamesNext
-func seededNamesNext(test string)
+func seededNamesNext(test string) // derives the ID of the next goroutine from a test's name
 
 //go:linkname seededMatches runtime.seededMatches
-func seededMatches(begins bool)
+func seededMatches(begins bool) // called before and after a subtest's name is matched with the pattern
 
 //go:linkname seededEnd runtime.seededEnd
-func seededEnd()
+func seededEnd() // gives the goroutines that a test has left behind time to end
 
 //go:linkname seededFirstModel runtime.seededFirstModel
 func seededFirstModel() bool // the run replays a failure of the first version of the simulation
@@ -147,7 +147,7 @@ func seededFinish(t *T, others int) {
 	if local := seededLocal(); local != nil {
 		seededLocalMark(&local.Ended)
 	}
-	seededEnds(t)
+	seededEnds(t) // records whether the test has failed
 	seededEnd()
 	if runtime.NumGoroutine() <= others {
 		return

@@ -13,10 +13,10 @@ import (
 func seededRecord(kind uint64, name, text string)
 
 //go:linkname seededCompletes runtime.seededCompletes
-func seededCompletes()
+func seededCompletes() // counts a test that has run to its end
 
 //go:linkname seededUses runtime.seededUses
-func seededUses(uses shm.Uses)
+func seededUses(uses shm.Uses) // records that the process has used some features
 
 //go:linkname seededCalledBy runtime.seededCalledBy
 func seededCalledBy(prefix string) bool
@@ -81,7 +81,7 @@ func seededFails(c *common) {
 	seededReported.failed = true
 	seededRecord(shm.EntryFailed, c.name, c.seeded.logged)
 	if seededCalledBy("go.uber.org/goleak.") {
-		seededRecord(shm.EntryLeft, "", strings.Join(seededStarted(), ""))
+		seededRecord(shm.EntryLeft, "", strings.Join(seededStarted(), "")) // the stacks of the test's goroutines
 	}
 }
 

@@ -39,7 +39,7 @@ func seededGuardLibc(trampoline uintptr, args ...uintptr) (errno uintptr) {
 		name := funcname(findfunc(trampoline))
 		for _, function := range &seededSocketFunctions {
 			if stringslite.Index(name, function) >= 0 {
-				seededGuard(seededOwnSockets)
+				seededGuard(seededOwnSockets) // ends the process if it uses a socket without package net
 			}
 		}
 		if _, name, ok := stringslite.Cut(name, ".libc_"); ok && seededGuardsFiles() {

@@ -83,7 +83,7 @@ func memorySystemCall(
 
 // memoryRefuseCall reports a system call that is not simulated, and returns its error.
 func memoryRefuseCall(what string) error {
-	memoryLacks(what)
+	memoryLacks(what) // records the missing feature for the report
 	return syscall.EPERM
 }
 
@@ -112,7 +112,7 @@ func memoryBytes(p unsafe.Pointer, n uintptr) []byte {
 // The offsets in struct sockaddr_in and struct sockaddr_in6, and the smallest valid size of a sockaddr_in6.
 const memoryPortAt, memoryIPv4At, memoryIPv6At, memoryMinName6 = 2, 4, 8, 24
 
-// memoryDecodeName reads a struct sockaddr. An IPv6 socket accepts an IPv4 address both plain and IPv4-mapped.
+// memoryDecodeName reads a struct sockaddr as a memoryEnd (IP and port). An IPv6 socket accepts IPv4, mapped or not.
 func (fd *netFD) memoryDecodeName(name []byte, binds bool) (memoryEnd, error) {
 	least := syscall.SizeofSockaddrInet4
 	if len(name) >= least && fd.family == syscall.AF_INET6 && (binds || name[0] != syscall.AF_INET) {
@@ -140,7 +140,7 @@ func (e memoryEnd) encode(family int, to []byte) uint32 {
 	if family == syscall.AF_INET {
 		at, size = memoryIPv4At, syscall.SizeofSockaddrInet4
 	}
-	copy(name[at:], e.in(family).ip)
+	copy(name[at:], e.in(family).ip) // in converts the address to the family's form
 	copy(to, name[:size])
 	return uint32(size)
 }
@@ -196,7 +196,7 @@ func (fd *netFD) memoryStartListening() error {
 	if slices.ContainsFunc(memoryBound(fd.memory.key), fd.memoryCollides) {
 		return syscall.EADDRINUSE
 	}
-	fd.memory.in.idle = false
+	fd.memory.in.idle = false // the socket's receive queue now takes connections
 	return nil
 }
 
@@ -253,7 +253,7 @@ func (fd *netFD) memoryTransfer(trap uintptr, number int, m *syscall.Msghdr, fla
 	if m.Name != nil {
 		m.Namelen = memoryEndOf(datagram.from).encode(fd.family, name)
 	}
-	used, result := fd.memoryDescribe(datagram, n, control)
+	used, result := fd.memoryDescribe(datagram, n, control) // writes the control messages, returns recvmsg's flags
 	m.Controllen, m.Flags = uint64(used), int32(result)
 	if flags&syscall.MSG_TRUNC != 0 {
 		n = len(datagram.data)

@@ -21,7 +21,7 @@ func (fd *netFD) memoryApplyControl(data, control []byte, from *memoryEnd) (segm
 	for _, m := range messages {
 		var source IP
 		switch level, kind := m.Header.Level, m.Header.Type; {
-		case level == syscall.IPPROTO_UDP && kind == memorySegment && len(m.Data) == 2:
+		case level == syscall.IPPROTO_UDP && kind == memorySegment && len(m.Data) == 2: // UDP_SEGMENT
 			size = int(byteorder.LEUint16(m.Data))
 		case level == syscall.IPPROTO_UDP:
 			return nil, syscall.EINVAL

@@ -112,7 +112,7 @@ func memoryOpenDescriptor(family, flags, protocol int) (int, error) {
 	}
 	local := memoryEnd{}.addr(kind, family)
 	fd := newMemoryFD(kind, local.Network(), local, nil, &memorySocket{in: newMemoryQueue()})
-	fd.family, fd.memory.in.idle = family, tcp
+	fd.family, fd.memory.in.idle = family, tcp // A TCP socket is idle until it listens.
 	return socket, memoryAddDescriptor(socket, fd, true)
 }
 
@@ -170,10 +170,10 @@ func (s *memorySocket) hasDescriptor() bool { return s.out == nil && !s.unix }
 // memoryFile returns a file from which FileListener or FilePacketConn makes the socket again, in this process.
 func (fd *netFD) memoryFile() (*os.File, error) {
 	if !fd.memory.hasDescriptor() {
-		memoryLacks("File of a TCP connection or a unix socket")
+		memoryLacks("File of a TCP connection or a unix socket") // reports that this is not simulated
 		return nil, syscall.EOPNOTSUPP
 	}
-	socket, _, err := fd.memoryAcquire()
+	socket, _, err := fd.memoryAcquire() // takes a reference to the placeholder
 	if err != nil {
 		return nil, err
 	}
@@ -210,6 +210,6 @@ func memoryFileFD(file *os.File) (fd *netFD, err error, ok bool) {
 		fd.Close()
 		return nil, os.NewSyscallError("fcntl", err), true
 	}
-	fd.memory.real = &memoryReal{socket, -1, 1}
+	fd.memory.real = &memoryReal{socket, -1, 1} // the placeholder, no peer, and one reference
 	return fd, nil, true
 }

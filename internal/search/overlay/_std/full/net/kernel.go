@@ -63,7 +63,7 @@ func memoryUnusedSocket(family, kind int) (int, error) {
 // memoryMakeSocketFile makes the file of a unix socket.
 func memoryMakeSocketFile(name string) error { return syscall.Mknod(name, syscall.S_IFSOCK|0o777, 0) }
 
-// memoryIsRealPort reports whether a real socket listens on a port.
+// memoryIsRealPort reports whether a real socket listens on a port. Other runs (at memoryRealInTables) do not count.
 func memoryIsRealPort(network string, port int) bool {
 	for _, name := range []string{"/proc/net/" + network, "/proc/net/" + network + "6"} {
 		table, err := open(name)
@@ -90,7 +90,7 @@ func memoryIsRealPort(network string, port int) bool {
 func memoryLacks(what string) { seededNote(shm.NotSimulated + what) }
 
 func init() {
-	if seededAddress() != 0 {
+	if seededAddress() != 0 { // The process is a node.
 		socketFunc = nodeSocket
 	}
 }

@@ -30,7 +30,7 @@ func newMemoryReal(fd *netFD) (*memoryReal, error) {
 		pair, err := syscall.Socketpair(fd.family, kind|syscall.SOCK_NONBLOCK, 0)
 		return &memoryReal{pair[0], pair[1], 1}, os.NewSyscallError("socketpair", err)
 	}
-	if s.out == nil {
+	if s.out == nil { // not a connection: a listener or a datagram socket
 		kind |= syscall.SOCK_NONBLOCK
 	}
 	socket, err := memoryPlaceholder(fd.family, kind)
@@ -216,7 +216,7 @@ func (fd *netFD) memoryRawRead(f func(uintptr) bool) error {
 		left := memoryDrain(pair[0])
 		q.unread(left)
 		q.mu.Lock()
-		q.took(len(data) - len(left))
+		q.took(len(data) - len(left)) // for flow control: the program has read these bytes
 		q.reset = q.reset && (!reset || pending != 0)
 		q.mu.Unlock()
 		syscall.Close(pair[0])
@@ -256,7 +256,7 @@ func (fd *netFD) memoryRawWrite(f func(uintptr) bool) error {
 			q.changed.Wait()
 		}
 		closed, passed := fd.memory.isClosed(), q.writeDeadline.passed
-		gone := q.writerClosed || q.readerClosed && q.answered
+		gone := q.writerClosed || q.readerClosed && q.answered // answered: the writer was told that the reader closed
 		q.mu.Unlock()
 		if closed {
 			return poll.ErrNetClosing

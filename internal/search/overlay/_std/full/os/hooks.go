@@ -15,7 +15,7 @@ func seededHostname() string
 // seededAwaitExit waits for the end of a process as for a descriptor that becomes ready. Then the system call that
 // follows does not block.
 func seededAwaitExit(pid int) {
-	if !seededInBubble() || pid <= 0 {
+	if !seededInBubble() || pid <= 0 { // seededInBubble: whether this goroutine runs in the simulation
 		return
 	}
 	handle, err := unix.PidFDOpen(pid, 0)

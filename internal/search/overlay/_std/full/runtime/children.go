@@ -18,7 +18,7 @@ func seededStarted(pid int) {
 		return
 	}
 	seededWaits.started = true
-	seededUses(shm.UsesProcess)
+	seededUses(shm.UsesProcess)         // records for the search that the test starts processes
 	seededObstruct(shm.ObstacleProcess) // a run that starts a process cannot use a run server
 	for i := range seededChildren {
 		if seededChildren[i] == 0 {

@@ -32,7 +32,7 @@ func seededReadClock(trap, clock, result uintptr) (done bool) {
 	if result == 0 || uint64(wall|monotonic)>>clock&1 == 0 {
 		return false
 	}
-	seededTick(seeded.bubble)
+	seededTick(seeded.bubble) // reading the clock takes a little virtual time
 	now := seeded.bubble.now - shm.Epoch + seededUptime
 	if uint64(wall)>>clock&1 != 0 {
 		now, seeded.run.ReadsClock = seededWallTime(seeded.bubble, gp), 1
@@ -50,7 +50,7 @@ const (
 )
 
 // seededBlocksInSleeps reports whether syscall.Nanosleep, and a select or poll without descriptors, take virtual time.
-// Within a synctest.Test they stay real, as in Go: tests use them there to block without letting its clock advance.
+// Within a synctest.Test (exact > 0) they stay real, as in Go: tests use them to block without advancing its clock.
 //
 //go:nosplit
 func seededBlocksInSleeps() bool {

@@ -50,7 +50,7 @@ func seededNoteTimeOfC() { // reports the flags that C code has set to the host
 	seeded.run.ReadsClock |= c.readsClock
 	if c.readsRealClock == set {
 		c.readsRealClock = noted
-		seededNote(shm.NotSimulated + "the clock of C code that starts threads or timers")
+		seededNote(shm.NotSimulated + "the clock of C code that starts threads or timers") // reports a line
 	}
 	if c.waitsRealTime == set {
 		c.waitsRealTime = noted

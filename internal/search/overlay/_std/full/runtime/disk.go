@@ -127,7 +127,7 @@ func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 		seededDiskNoteFailure(call, errno)
 		if errno == 0 {
 			used := m.Used
-			result = seededDiskEnd(call, result)
+			result = seededDiskEnd(call, result) // records what the call has done
 			changed = m.Used != used
 		}
 		seededDiskCutIfDue()
@@ -137,7 +137,7 @@ func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 	// From here on the stack may move: the call has had its effect.
 	if slow {
 		m.Slowed++
-		timeSleep(int64(m.Slow))
+		timeSleep(int64(m.Slow)) // Slow is the injected latency of each operation, in ns.
 	}
 	if changed {
 		seededPoint()
@@ -149,9 +149,9 @@ func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 // replaces the call.
 func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
 	seededDiskNormalize(call)
-	seededDiskKeepPath(call)
+	seededDiskKeepPath(call) // saves the unresolved path, for the report if the call fails
 	if call[0] == sys_openat {
-		seededDiskCopyBorrowed(call)
+		seededDiskCopyBorrowed(call) // A file of the real machine is copied to the disk before it is written.
 	}
 	errno = seededDiskRefuses(call)
 	if errno == 0 && !seededDiskOpensHostname(call) {
@@ -190,7 +190,7 @@ func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
 		return 0, false, false
 	}
 	seededDiskCountOperation()
-	if fd := seededDiskTarget(call); fd != 0 {
+	if fd := seededDiskTarget(call); fd != 0 { // the descriptor to which the call writes
 		errno = seededDiskInjectEIO(fd)
 		if errno == 0 {
 			errno = seededDiskInjectENOSPC(call, fd)
@@ -203,7 +203,7 @@ func seededDiskBegin(call *[7]uintptr) (errno uintptr, done, syncs bool) {
 func seededDiskCountOperation() {
 	m := seededDisk.memory
 	m.Operations++
-	if m.Describe != 0 || m.Operations == m.CutAt {
+	if m.Describe != 0 || m.Operations == m.CutAt { // Describe asks for stacks. The power fails at CutAt.
 		m.Place.TextLen = 0
 		var stack unwinder
 		var pcs [32]uintptr
@@ -238,7 +238,7 @@ func seededDiskHas(fd uintptr) bool {
 // seededDiskInjectEIO returns EIO if a failing disk fails this call, and otherwise 0.
 func seededDiskInjectEIO(fd uintptr) (errno uintptr) {
 	m := seededDisk.memory
-	if m.Failing == 0 || !seededDiskIsFile(fd) {
+	if m.Failing == 0 || !seededDiskIsFile(fd) { // Failing is how many of a thousand calls fail.
 		return 0
 	}
 	seededDisk.draws++
@@ -324,7 +324,7 @@ func seededDiskSync(call *[7]uintptr) (errno uintptr) {
 // seededDiskBeginSync counts a sync as an operation, and returns its number. The sync need not cover later writes.
 func seededDiskBeginSync() uint64 {
 	m := seededDisk.memory
-	if m.CutSync != 0 && m.CutSync == m.Syncs+1 {
+	if m.CutSync != 0 && m.CutSync == m.Syncs+1 { // The power fails before sync number CutSync.
 		m.CutAt, m.CutAfter = m.Operations+1, 0
 	}
 	seededDiskCountOperation()
@@ -349,7 +349,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 	switch call[0] {
 	case sys_sync, sys_syncfs:
 		r.Kind = shm.AllSynced
-		seededDiskReadMaps(0, 0, begun)
+		seededDiskReadMaps(0, 0, begun) // has the host read the changes in all mapped files
 	case sys_msync:
 		mapped := seededDiskMapped(call[1])
 		if mapped == nil {
@@ -365,7 +365,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 		}
 	default:
 		s, _ := seededFstat(call[1])
-		r.File = s[1]
+		r.File = s[1] // the inode
 		if call[0] == sys_fdatasync {
 			r.Mode = shm.SyncData
 		}
@@ -374,7 +374,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 	failed := m.Syncs == m.FailSync
 	if failed {
 		m.Failed++
-		if m.CutLater != 0 {
+		if m.CutLater != 0 { // The power fails this many operations after the failed sync.
 			m.CutAt = m.Operations + m.CutLater
 		}
 	} else if call[0] == sys_fsync || call[0] == sys_fdatasync {

@@ -79,7 +79,7 @@ func seededDiskPerform(call *[7]uintptr) (result, errno uintptr) {
 	lock(&seededDisk.lock)
 	seededDiskNoteFailure(call, errno)
 	if errno == 0 && seededC.hasTasks {
-		result = seededDiskShow(call, result)
+		result = seededDiskShow(call, result) // It makes the result the same in all runs, and records nothing.
 	} else if errno == 0 {
 		result = seededDiskEnd(call, result)
 	}

@@ -23,7 +23,7 @@ func seededIsWritableDevice(path string) bool {
 }
 
 // seededDiskRefuses returns the error of a system call that the program may not make, or 0.
-func seededDiskRefuses(call *[7]uintptr) (errno uintptr) {
+func seededDiskRefuses(call *[7]uintptr) (errno uintptr) { // call has the number and the arguments
 	switch trap := call[0]; trap {
 	case sys_io_uring_setup, sys_openat2, sys_setxattrat, sys_removexattrat, sys_file_setattr:
 		return linux_ENOSYS // Programs fall back to other calls.

@@ -1,4 +1,4 @@
-// Added to package runtime by windtunnel: files that a program changes through its memory.
+// Added to package runtime by windtunnel: files that a program changes through its memory. "seeded" marks added names.
 
 package runtime
 
@@ -26,7 +26,7 @@ func seededDiskMmap(call *[7]uintptr, address uintptr) {
 	if seededFlagsOf(fd)&linux_O_ACCMODE == 0 {
 		return // The mapping can never become writable.
 	}
-	s, _ := seededFstat(fd)
+	s, _ := seededFstat(fd) // s[1] is st_ino
 	m := seededDiskAddMapping(seededDiskMapping{
 		address: address, size: alignUp(call[2], physPageSize), offset: call[6], file: s[1], fd: fd,
 	})
@@ -63,7 +63,7 @@ func seededDiskMremap(call *[7]uintptr, address uintptr) {
 func (m *seededDiskMapping) allowWrites() {
 	m.writable = true
 	r := seededDiskRecord{Kind: shm.Changed, File: m.file}
-	r.add("", "", nil, 0)
+	r.add("", "", nil, 0) // append the record, without names or data, for the host
 }
 
 // seededDiskMapped returns the mapping that has an address, or nil.
@@ -117,7 +117,7 @@ func seededDiskReadMaps(file uint64, fd uintptr, operation uint64) {
 			continue
 		}
 		r := seededDiskRecord{Kind: shm.Changed, File: m.file, Offset: uint64(m.offset), Length: uint64(m.size)}
-		r.Number, r.Open = operation, uint64(m.fd)
+		r.Number, r.Open = operation, uint64(m.fd) // Open is a descriptor through which the file may be open
 		if fd != 0 {
 			r.Open = uint64(fd)
 		}

@@ -126,7 +126,7 @@ func (w *seededWalk) resolve(from uintptr, text string) (path, errno uintptr) {
 		target, errno := seededReadLink(linux_AT_FDCWD, w.real())
 		isLast, slash := w.isLast(), w.next < len(seededDisk.pending)
 		follows := !isLast || w.last == seededFollow || w.last == seededFollowSlash && slash ||
-			w.last == seededFollowName && !slash
+			w.last == seededFollowName && !slash // seededFollowName follows a link only if no slash comes after it.
 		switch {
 		case errno == linux_ENOENT && !w.modifies && w.mayBorrow():
 			return w.borrow()

@@ -18,7 +18,7 @@ func (r *seededDiskRecord) add(name, second string, parts *seededIovec, count in
 	}
 	r.Time = uint64(seededMachineTime())
 	r.Name, r.Second = uint64(len(name)), uint64(len(second))
-	if m.Describe != 0 {
+	if m.Describe != 0 { // the host wants the call stack (Place) of each change
 		r.Place = m.Place.TextLen
 	}
 	for i := range count {
@@ -85,7 +85,7 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 	case sys_ftruncate, sys_fallocate:
 		s, _ := seededFstat(call[1])
 		r.resized(s)
-		seededDiskTouch(call[1], 0)
+		seededDiskTouch(call[1], 0) // sets the times of the file to the virtual time
 		if trap == sys_fallocate && call[2]&zeroes != 0 {
 			r = seededDiskRecord{File: s[1], Offset: uint64(call[3])} // s[1] is the inode number
 			r.changed(call[1], call[4])
@@ -132,7 +132,7 @@ func seededDiskEnd(call *[7]uintptr, result uintptr) uintptr {
 	case sys_setxattr, sys_lsetxattr, sys_fsetxattr, sys_removexattr, sys_lremovexattr, sys_fremovexattr:
 		r.attribute(call)
 	default:
-		return seededDiskShow(call, result)
+		return seededDiskShow(call, result) // rewrites what the call reports, so that all runs agree
 	}
 	return result
 }
@@ -277,7 +277,7 @@ func (r *seededDiskRecord) made(folder, path uintptr, target *seededIovec, parts
 	r.add(name, "", target, parts)
 }
 
-// set records the permissions and the time of a file.
+// set records the permissions and the time of a file. seededDiskLast says whether the call follows a final symlink.
 func (r *seededDiskRecord) set(call *[7]uintptr) {
 	path := call[2]
 	if call[0] == sys_fchmod || seededGoString(path) == "" {
@@ -287,7 +287,7 @@ func (r *seededDiskRecord) set(call *[7]uintptr) {
 	if !s.isOnDisk() {
 		return
 	}
-	seededDiskTimes(&s)
+	seededDiskTimes(&s) // puts the virtual times into s
 	r.Kind, r.File, r.Mode, r.Offset = shm.Set, s[1], s.mode(), s.modified()
 	if call[0] == sys_utimensat && (call[3] == 0 || (*[4]int64)(unsafe.Pointer(call[3]))[3] == linux_UTIME_NOW) {
 		seededDiskTouch(call[1], path)
@@ -299,7 +299,7 @@ func (r *seededDiskRecord) set(call *[7]uintptr) {
 // attribute records that an extended attribute was set or removed.
 func (r *seededDiskRecord) attribute(call *[7]uintptr) {
 	from, path := linux_AT_FDCWD, call[1]
-	if seededDiskPaths(call[0]) == 0 {
+	if seededDiskPaths(call[0]) == 0 { // no argument of the call is a path
 		from, path = call[1], 0
 	}
 	s := seededDiskStatEither(from, path, seededDiskLast(call, 1) == seededFollow)

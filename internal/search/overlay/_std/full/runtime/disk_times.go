@@ -28,7 +28,7 @@ func seededDiskDeferredTime(inode uint64) *seededDiskTime {
 
 // seededDiskTouch sets a file's times to the virtual time. from and path name the file as in utimensat(2).
 func seededDiskTouch(from, path uintptr) {
-	now := seededMachineTime()
+	now := seededMachineTime() // Watched, below, is 1 once the program uses inotify.
 	if seededDisk.memory.Watched != 0 && seededDiskDefer(seededDiskStatEither(from, path, false), uint64(now)) {
 		return
 	}

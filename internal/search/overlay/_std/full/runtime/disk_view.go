@@ -89,7 +89,7 @@ func seededDiskName(from, path uintptr, changed bool) (folder uint64, name strin
 
 // seededDiskShow rewrites what a system call says about the disk, so that all runs agree, and returns its result.
 func seededDiskShow(call *[7]uintptr, result uintptr) uintptr {
-	switch call[0] {
+	switch call[0] { // call has the number of the system call, and then its arguments.
 	case sys_getdents64:
 		seededDiskSort(unsafe.Pointer(call[2]), result)
 	case sys_getcwd:
@@ -148,7 +148,7 @@ func seededDiskShowStatx(call *[7]uintptr) {
 func seededDiskShowLink(from, path uintptr) string {
 	target, _ := seededReadLink(from, path)
 	if len(seededDisk.program) > 0 && target == seededString(seededDisk.binary) {
-		return seededString(seededDisk.program)
+		return seededString(seededDisk.program) // the simulated path of the executable, in place of its real path
 	}
 	return seededDiskStrip(target)
 }

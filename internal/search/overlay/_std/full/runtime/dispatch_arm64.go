@@ -5,7 +5,7 @@ package runtime
 import "unsafe"
 
 //go:nosplit
-func seededPrepareC(*m) {}
+func seededPrepareC(*m) {} // on amd64, this prepares a thread for catching the system calls of C code
 
 //go:nosplit
-func seededCatchCall(uint32, *siginfo, unsafe.Pointer) bool { return false }
+func seededCatchCall(uint32, *siginfo, unsafe.Pointer) bool { return false } // on amd64, this handles a caught call

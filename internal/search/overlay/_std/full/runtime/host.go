@@ -38,7 +38,7 @@ func seededMachineInit() { // It sets up the process as a node, its disk and its
 
 func seededOwnsDisk() bool { return seededDisk.memory != nil } // whether the process has a simulated disk
 
-func seededAwaitsHost() bool { return seededDisk.awaitsHost }
+func seededAwaitsHost() bool { return seededDisk.awaitsHost } // whether the host must read disk records
 
 // seededNodeInit reads from the environment whether this process is a node.
 func seededNodeInit() {
@@ -48,8 +48,8 @@ func seededNodeInit() {
 	}
 	seededNode = (*shm.Node)(seededMap(fd, unsafe.Sizeof(shm.Node{})))
 	const fcntl, setFlags, closeOnExec = 72*goarch.IsAmd64 + 25*goarch.IsArm64, 2, 1
-	seededSystemCall(fcntl, uintptr(seededNode.Link), setFlags, closeOnExec, 0)
-	seededSystemCall(fcntl, uintptr(seededNode.Link+1), setFlags, closeOnExec, 0)
+	seededSystemCall(fcntl, uintptr(seededNode.Link), setFlags, closeOnExec, 0)   // the pipe from the host
+	seededSystemCall(fcntl, uintptr(seededNode.Link+1), setFlags, closeOnExec, 0) // the pipe to the host
 	if seededNode.Debugger != 0 {
 		seededAwaitDebugger()
 	}
@@ -61,7 +61,7 @@ func seededAwaitDebugger() {
 	const setTracer, untraced = 0x59616d61, "\nTracerPid:\t0\n"
 	// Without this call, Linux's Yama module lets only ancestors of the process attach.
 	seededSystemCall(sys_prctl, setTracer, uintptr(seededNode.Debugger), 0, 0)
-	text := seededDisk.link[:]
+	text := seededDisk.link[:] // borrows a static buffer
 	for seededNode.Debugger != 0 {
 		copy(text, "/proc/self/status\x00")
 		fd := open(&text[0], _O_RDONLY|_O_CLOEXEC, 0)

@@ -14,9 +14,9 @@ func seededShareStart() {
 	switch {
 	case goarch.IsAmd64 == 0 || physPageSize != seededRewindPage || asanenabled || msanenabled:
 		run.Start.Obstacle = shm.ObstacleSystem
-	case run.LongWrites != 0:
+	case run.LongWrites != 0: // The start has made a TCP write that may be delivered in parts.
 		seededObstruct(shm.ObstacleSplit)
-	case run.Blocked != 0:
+	case run.Blocked != 0: // A system call of the start was so slow that other goroutines ran meanwhile.
 		seededObstruct(shm.ObstacleThread)
 	}
 	run.Start.Own = run.Start.Obstacle // This obstacle comes from the start itself, not from a test.
@@ -88,6 +88,6 @@ func seededNoteCall(trap, a1, a2, a3, a4 uintptr) {
 		seededObstruct(shm.ObstacleProcess)
 	}
 	if !harmless && !seeded.startEnded {
-		seededObstruct(shm.ObstacleEffect)
+		seededObstruct(shm.ObstacleEffect) // The start changes something outside of its memory.
 	}
 }

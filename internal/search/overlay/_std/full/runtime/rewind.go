@@ -55,7 +55,7 @@ type seededRewinder struct {
 func seededOpenOwn(name string) int32 {
 	fd := open(unsafe.StringData(name), _O_RDONLY|_O_CLOEXEC, 0)
 	if fd < 0 {
-		seededStopServer(shm.ObstacleSystem)
+		seededStopServer(shm.ObstacleSystem) // ends the server, because the kernel lacks something that it needs
 	}
 	return fd
 }
@@ -163,7 +163,7 @@ func seededRewind() {
 		seededServerCall(seededCallKill, -pid, _SIGKILL, 0, 0) // kill what is left of the run's process group
 		atomic.Store64(&shared.Pid, 0)
 		restorable := !raceenabled && r.keepsMappings() // The race detector maps memory without the runtime.
-		seededWriteMarker()
+		seededWriteMarker()                             // tells the host that the server is ready for a run
 		if !restorable || !r.restore() {
 			exit(seededRetired)
 		}
@@ -176,7 +176,7 @@ func seededRewind() {
 //go:nosplit
 func (r *seededRewinder) keepsMappings() bool {
 	r.leaked += seededMetadata() - r.metadata
-	obstacle := seeded.run.Start.Obstacle
+	obstacle := seeded.run.Start.Obstacle // why the server could not serve the run, if it could not
 	return (obstacle == shm.NoObstacle || obstacle == shm.ObstacleRank) && !seededServer.remapped &&
 		// A run that a signal killed may have changed a mapping without recording it.
 		seeded.run.Server.Status&0x7f == 0 &&

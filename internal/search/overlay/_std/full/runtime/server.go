@@ -80,7 +80,7 @@ func seededOpenDescriptors() (set seededDescriptors) {
 func seededServeRuns(gp *g) {
 	s := &seededServer
 	if seededOpenDescriptors() != s.inherited {
-		seededObstruct(shm.ObstacleFile)
+		seededObstruct(shm.ObstacleFile) // records the obstacle
 	}
 	if seeded.run.Start.Obstacle != shm.NoObstacle {
 		gogo(&gp.sched)
@@ -183,7 +183,7 @@ func seededEnterRun() {
 // seededResume continues the test.
 func seededResume() {
 	s, run := &seededServer, seeded.run
-	closefd(s.rewinder.pristine)
+	closefd(s.rewinder.pristine) // the descriptor from which the rewinder reads the original pages
 	closefd(s.rewinder.pagemap)
 	seededServerCall(seededCallSetpgid, 0, 0, 0, 0)
 	seededDieWithParent()
@@ -193,7 +193,7 @@ func seededResume() {
 		if gp.seeded.id == 0 {
 			continue
 		}
-		gp.seeded.name(gp.seeded.id) // Look up the goroutine's delays in this run's schedule.
+		gp.seeded.name(gp.seeded.id) // Look up its delays in this run's schedule; given indexes the next delay.
 		if at := uint64(gp.seeded.given); at < run.Given && !gp.seeded.runner {
 			if first := &run.GivenDelays[at]; first.Goroutine == uint64(gp.seeded.id) && first.Point == 0 {
 				seededStopServer(shm.ObstacleRank) // a goroutine that already exists cannot get a priority

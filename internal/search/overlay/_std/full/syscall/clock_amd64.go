@@ -9,7 +9,7 @@ import "unsafe"
 //go:linkname gettimeofday
 //go:nosplit
 func gettimeofday(tv *Timeval) (err Errno) {
-	if seededClockCall(SYS_GETTIMEOFDAY, uintptr(unsafe.Pointer(tv)), 0) {
+	if seededClockCall(SYS_GETTIMEOFDAY, uintptr(unsafe.Pointer(tv)), 0) { // The virtual clock has served the call.
 		return 0
 	}
 	return realGettimeofday(tv)

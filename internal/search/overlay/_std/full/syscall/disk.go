@@ -36,12 +36,12 @@ func seededKernelCall(call *[7]uintptr) (r1, r2, errno uintptr)
 //go:norace
 func seededDiskCall(trap, a1, a2, a3, a4, a5, a6 uintptr) (r1, r2 uintptr, err Errno) {
 	call := [7]uintptr{trap, a1, a2, a3, a4, a5, a6}
-	r1, errno, done := seededDiskBefore(&call)
+	r1, errno, done := seededDiskBefore(&call) // It may change the arguments. With done, it has handled the call.
 	if done {
 		return r1, 0, Errno(errno)
 	}
 	runtime_entersyscall()
-	r1, r2, errno = seededKernelCall(&call)
+	r1, r2, errno = seededKernelCall(&call) // the real system call
 	runtime_exitsyscall()
 	return seededDiskAfter(&call, r1, errno), r2, Errno(errno)
 }
@@ -58,6 +58,6 @@ func seededDiskProgram(name string) string {
 	if !seededHasDisk() {
 		return name
 	}
-	seededNote("program " + name)
+	seededNote("program " + name) // reports a line to the process that has started this one
 	return seededDiskBinary(name)
 }

@@ -9,29 +9,29 @@ import (
 )
 
 //go:linkname seededStarted runtime.seededStarted
-func seededStarted(pid int)
+func seededStarted(pid int) // tells the runtime that the program has started a process
 
 //go:linkname seededNoteCall runtime.seededNoteCall
 //go:nosplit
-func seededNoteCall(trap, a1, a2, a3, a4 uintptr)
+func seededNoteCall(trap, a1, a2, a3, a4 uintptr) // called before each system call
 
 //go:linkname seededNoteReturn runtime.seededNoteReturn
 //go:nosplit
-func seededNoteReturn()
+func seededNoteReturn() // called after each system call
 
 //go:linkname seededSleepCall runtime.seededSleepCall
 //go:nosplit
-func seededSleepCall(trap, a1, a2, a3, a5 uintptr) bool
+func seededSleepCall(trap, a1, a2, a3, a5 uintptr) bool // simulates a call that only sleeps; false for others
 
 //go:linkname seededTimeCall runtime.seededTimeCall
 //go:nosplit
-func seededTimeCall(trap, a1, a2 uintptr) bool
+func seededTimeCall(trap, a1, a2 uintptr) bool // simulates a call that reads the clock or sleeps; false for others
 
 //go:linkname seededGuardsFiles runtime.seededGuardsFiles
-func seededGuardsFiles() bool
+func seededGuardsFiles() bool // whether the run must not change the user's files
 
 //go:linkname seededRefuse runtime.seededRefuse
-func seededRefuse(name string)
+func seededRefuse(name string) // ends the process to prevent a change of a file
 
 //go:linkname seededRefusesChildren runtime.seededRefusesChildren
 func seededRefusesChildren() bool
@@ -69,7 +69,7 @@ func seededSignalSelf(pid int, s Signal) bool {
 	switch {
 	case pid != Getpid():
 		return false
-	case seededNotify != nil && seededNotify(s):
+	case seededNotify != nil && seededNotify(s): // os/signal's hook: true if the program handles s
 		return true
 	case seededPid() == 0:
 		return false
@@ -82,10 +82,10 @@ func seededSignalSelf(pid int, s Signal) bool {
 
 //go:linkname seededPid runtime.seededPid
 //go:nosplit
-func seededPid() int
+func seededPid() int // the simulated process ID of a node, or 0 if the process is not a node
 
 //go:linkname seededSignalled runtime.seededSignalled
-var seededSignalled func(signal uint64)
+var seededSignalled func(signal uint64) // the runtime calls it with each signal for the node
 
 func init() {
 	if seededPid() != 0 {
@@ -140,4 +140,4 @@ func seededNameMachine(u *Utsname) {
 
 //go:linkname seededClockCall runtime.seededClockCall
 //go:nosplit
-func seededClockCall(trap, a1, a2 uintptr) (done bool)
+func seededClockCall(trap, a1, a2 uintptr) (done bool) // simulates clock_gettime and gettimeofday

@@ -48,7 +48,7 @@ func seededMayRunGo() bool
 func seededIsSocketCall(trap, a1, a2, a3 uintptr) (is bool) {
 	switch trap {
 	case SYS_SOCKET:
-		is = seededPid() != 0
+		is = seededPid() != 0 // The process is a node.
 	case SYS_EPOLL_CTL:
 		is = seededIsSimulated(a3)
 	case seededDup2, SYS_DUP3:
@@ -60,7 +60,7 @@ func seededIsSocketCall(trap, a1, a2, a3 uintptr) (is bool) {
 		SYS_WRITE, SYS_WRITEV, SYS_SENDTO, SYS_SENDMSG, seededSendmmsg:
 		is = seededIsSimulated(a1)
 	}
-	return is && seededMayRunGo()
+	return is && seededMayRunGo() // false in a signal handler, between fork and exec, or within Syscall
 }
 
 // seededServeSocket makes a system call on a simulated socket. It is nil in a program without package net.

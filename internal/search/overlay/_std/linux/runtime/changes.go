@@ -65,7 +65,7 @@ func seededGuardFileCall(trap, a1, a2, a3, a4, a5 uintptr) (errno uintptr) {
 // change under paths that the guard does not know, so the mount itself counts as a change (seededExposes).
 func seededGuardLinuxFunction(function string, a [5]uintptr) (errno uintptr) {
 	const remount, bind, move, clone, fromDescriptor, inRoot, readWrite = 0x20, 0x1000, 0x2000, 1, 4, 0x10, 2
-	switch {
+	switch { // seededJudge ends the process if the call would change a protected file, which seededAt describes.
 	case function == "mount" && a[3]&(bind|move) != 0 && a[3]&remount == 0:
 		return seededJudge(seededAt(seededExposes, seededHere, a[0], 0))
 	case function == "open_tree" && a[2]&clone != 0:

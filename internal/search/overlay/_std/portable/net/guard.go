@@ -65,7 +65,7 @@ func (fd *netFD) guardHas(address Addr) bool { // reports whether traffic to the
 func guardSocket(kind int, own, to sockaddr) error {
 	switch {
 	case !seededIsIsolated():
-	case seededInBubble() || kind == syscall.SOCK_RAW:
+	case seededInBubble() || kind == syscall.SOCK_RAW: // seededInBubble: the goroutine runs in the simulation
 		return memoryLacks("a kind of socket that is not simulated")
 	case to != nil && kind != syscall.SOCK_DGRAM && !guardReaches(kind, to):
 		return os.NewSyscallError("connect", memoryRealRefusal)

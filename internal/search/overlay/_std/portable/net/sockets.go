@@ -1,4 +1,4 @@
-// Added to package net by windtunnel: stubs for simulated sockets, whose descriptors exist only on Linux.
+// Added to package net by windtunnel: stubs for in-memory (simulated) sockets, whose descriptors exist only on Linux.
 
 package net
 

@@ -20,8 +20,8 @@ var seededIsolatesPlainRun bool
 
 func init() {
 	seededIsolatesPlainRun = gogetenv(shm.GuardVariable) != ""
-	if !seeded.on {
-		seededPlainZones = shm.Zones(gogetenv(shm.ZonesVariable))
+	if !seeded.on { // The process has no seeded scheduler.
+		seededPlainZones = shm.Zones(gogetenv(shm.ZonesVariable)) // the folders in which it may write
 	}
 }
 
@@ -68,6 +68,6 @@ func seededGuard(why string) {
 	case seededIsIsolated():
 		seededNeedsLinux(why)
 	case why == seededStartsProcess, why == seededCallsC: // The check of file writes cannot see their writes.
-		seededRefuse("")
+		seededRefuse("") // ends the process
 	}
 }

@@ -7,7 +7,7 @@ import shm "internal/goos"
 func seededOpenRun() *shm.Run { return seededMapNamedRun() }
 
 func seededShareStart() { // records that this system has no run server, so runs cannot share their start
-	seeded.run.Start.Obstacle, seeded.run.Start.Own = shm.ObstacleSystem, shm.ObstacleSystem
+	seeded.run.Start.Obstacle, seeded.run.Start.Own = shm.ObstacleSystem, shm.ObstacleSystem // Own: caused by the start
 }
 
 func seededMachineInit()          {}

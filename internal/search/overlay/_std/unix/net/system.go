@@ -10,11 +10,11 @@ import (
 type memoryHandle = int // the descriptor of a real socket
 
 const (
-	memoryNoSocket    = -1
+	memoryNoSocket    = -1                                  // the memoryHandle of no real socket
 	memoryReusePort   = 15*shm.IsLinux + 0x200*shm.IsDarwin // SO_REUSEPORT
-	memoryTruncated   = syscall.MSG_TRUNC
-	memoryRealRefusal = syscall.ECONNREFUSED // the error of a real connect that is refused
-	memoryRealInUse   = syscall.EADDRINUSE   // the error of a real bind to an address in use
+	memoryTruncated   = syscall.MSG_TRUNC                   // the flag of a datagram that did not fit into the buffer
+	memoryRealRefusal = syscall.ECONNREFUSED                // the error of a real connect that is refused
+	memoryRealInUse   = syscall.EADDRINUSE                  // the error of a real bind to an address in use
 )
 
 // memoryFileKey returns the same key for all paths of an existing file.

@@ -157,9 +157,9 @@ func seededJudge(operands ...seededOperand) (errno uintptr) {
 	closed := "" // the first path that the run may not change
 	for i := 0; i < len(operands) && errno == 0; i++ {
 		o := operands[i]
-		targets[i], errno = seededReach(&seededTargetPaths[i], o.folder, o.name, o.follows)
+		targets[i], errno = seededReach(&seededTargetPaths[i], o.folder, o.name, o.follows) // resolves the path
 		if path := targets[i].path; closed == "" && path != "" && !seededZoneOf(path).IsOpen() {
-			closed = path
+			closed = path // The run may change only paths in open zones, such as its temporary folder.
 		}
 	}
 	for i := 0; i < len(operands) && errno == 0; i++ {
@@ -167,8 +167,8 @@ func seededJudge(operands ...seededOperand) (errno uintptr) {
 		case t.path == "":
 		case closed != "":
 			errno = t.failure(use)
-		case t.isAbove || use == seededExposes:
-			seededUses(shm.UsesUnlistedFiles)
+		case t.isAbove || use == seededExposes: // isAbove: only an ancestor of the file is known
+			seededUses(shm.UsesUnlistedFiles) // records that the list of changed files may be incomplete
 		case use != seededCreates || !t.exists:
 			seededListChange(t.path)
 		}
@@ -195,7 +195,7 @@ func (t seededTarget) failure(use seededUse) (errno uintptr) {
 	case t.isFolder && (use == seededFills || use == seededRewrites):
 		return seededEISDIR
 	case t.exists && (use == seededFills || use == seededRewrites):
-		return seededCheckWritable(seededArgument(t.path))
+		return seededCheckWritable(seededArgument(t.path)) // seededArgument makes a C string.
 	}
 	folder, _ := seededSplitName(t.path)
 	return seededCheckWritable(seededArgument(folder))

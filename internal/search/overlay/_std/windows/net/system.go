@@ -13,8 +13,8 @@ const (
 	memoryNoSocket    = syscall.InvalidHandle
 	memoryReusePort   = syscall.SO_REUSEADDR
 	memoryTruncated   = windows.MSG_TRUNC
-	memoryRealRefusal = syscall.Errno(10061) // WSAECONNREFUSED
-	memoryRealInUse   = syscall.Errno(10048) // WSAEADDRINUSE
+	memoryRealRefusal = syscall.Errno(10061) // WSAECONNREFUSED: a real connect was refused
+	memoryRealInUse   = syscall.Errno(10048) // WSAEADDRINUSE: the address of a real bind is in use
 )
 
 // memoryFileKey returns the same key for all paths of an existing file.

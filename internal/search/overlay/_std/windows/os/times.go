@@ -11,10 +11,10 @@ const seededDevice = 1 // the device number of all files
 
 // seededOpened is called with the result of OpenFile, which may be nil.
 func (f *File) seededOpened() {
-	if f == nil || !seededInBubble() {
+	if f == nil || !seededInBubble() { // seededInBubble: whether this goroutine runs in the simulation
 		return
 	}
-	poll.SeededAsOnLinux()
+	poll.SeededAsOnLinux() // initializes the poller, as opening a file does on Linux
 	var file syscall.ByHandleFileInformation
 	if syscall.GetFileInformationByHandle(f.pfd.Sysfd, &file) == nil {
 		f.seeded = seededFile{seededDevice, uint64(file.FileIndexHigh)<<32 | uint64(file.FileIndexLow)}

@@ -22,7 +22,7 @@ var seededFileFunctions = [...]struct {
 }
 
 func seededFindFileFunctions() { // looks up the address of each guarded function
-	seededFindReachFunctions()
+	seededFindReachFunctions() // looks up the functions with which seededReach resolves paths
 	for i := range seededFileFunctions {
 		f := &seededFileFunctions[i]
 		f.address = seededFunction(f.library, f.name)
@@ -60,10 +60,10 @@ func seededGuardFileFunction(function string, a *[9]uintptr) { // checks the pat
 		}
 	case "ReOpenFile":
 		if a[1]&seededWriteAccess != 0 || a[3]&deleteOnClose != 0 {
-			seededJudge(seededAskPath(buffer, a[0]))
+			seededJudge(seededAskPath(buffer, a[0])) // seededAskPath returns the path of a handle
 		}
 	case "SetFileAttributesW", "CreateDirectoryW", "RemoveDirectoryW", "DeleteFileW", "CreateSymbolicLinkW":
-		seededJudge(seededReachWin32(buffer, a[0], false))
+		seededJudge(seededReachWin32(buffer, a[0], false)) // resolves the name to its real path
 	case "ReplaceFileW":
 		for _, name := range a[:3] {
 			seededJudge(seededReachWin32(buffer, name, false))
@@ -94,7 +94,7 @@ func seededGuardFileFunction(function string, a *[9]uintptr) { // checks the pat
 // seededJudge ends the process if the run may not change path. An empty path means that the call affects no file.
 func seededJudge(path string) {
 	if path != "" && !seededZoneOf(path).IsOpen() {
-		seededRefuse(path)
+		seededRefuse(path) // the path is in no zone that the run may change
 	} else if path != "" {
 		seededListChange(path)
 	}
@@ -129,7 +129,7 @@ func seededGuardNewName(handle, information uintptr, isWin32 bool) {
 	case to.root == 0 && isWin32:
 		seededJudge(seededReachWin32(&seededTargetPath, uintptr(unsafe.Pointer(&to.name)), false))
 	case to.root == 0 && to.name != '\\': // The file stays in its folder.
-		seededUses(shm.UsesUnlistedFiles)
+		seededUses(shm.UsesUnlistedFiles) // notes that the list of changed files may be incomplete
 	default:
 		seededJudge(seededReach(&seededTargetPath, to.root, unsafe.Slice(&to.name, to.size/2), false))
 	}

@@ -28,7 +28,7 @@ var seededGuarded = [...]struct {
 
 // This init runs after the init of the portable guard, whose file name sorts earlier in the overlay.
 func init() {
-	if seededIsIsolated() || seeded.on || seededPlainZones != "" {
+	if seededIsIsolated() || seeded.on || seededPlainZones != "" { // the zones say where a plain run may write
 		seededFindFileFunctions()
 		for i := range seededGuarded {
 			f := &seededGuarded[i]

@@ -14,7 +14,7 @@ type seededOwner uint8
 const (
 	seededOfCaller  seededOwner = iota // the code is part of its caller's operation
 	seededOfWindows                    // the code loads a DLL, or keeps buffers for system calls
-	seededOfProgram
+	seededOfProgram                    // the operation counts as a point, as on Linux
 )
 
 // seededOwners caches the results of seededOwnerAt, by the hash of the address.
@@ -28,7 +28,7 @@ func seededOwnerOf(function string) seededOwner {
 	case seededHasPrefix(function, "runtime.", "sync.", "sync/atomic.", "internal/sync."):
 		return seededOfCaller
 	case seededHasPrefix(function, "syscall.seededAsOnLinux", "internal/poll.SeededAsOnLinux"):
-		return seededOfProgram
+		return seededOfProgram // these functions pass the points that Linux has in their place
 	case seededHasPrefix(function, "syscall.", "internal/syscall/", "internal/poll.", "golang.org/x/sys/windows."):
 		return seededOfWindows
 	}

@@ -67,7 +67,7 @@ func seededReachWin32(buffer *[shm.MaxPath]byte, wide uintptr, follows bool) str
 	return path
 }
 
-// seededReach resolves an NT object name, relative to the handle root unless that is 0. follows: also a final link.
+// seededReach resolves an NT object name, relative to the handle root (if not 0). With follows, it follows a last link.
 func seededReach(buffer *[shm.MaxPath]byte, root uintptr, name []uint16, follows bool) string {
 	const invalidName, noName, noPath, badPath = 0xc0000033, 0xc0000034, 0xc000003a, 0xc000003b
 	const deletePending = 0xc0000056

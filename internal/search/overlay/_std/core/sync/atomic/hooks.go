@@ -11,7 +11,7 @@ func seededWrites(object uintptr)
 func seededReads(object uintptr)
 
 //go:linkname seededAddedPoint runtime.seededAddedPoint
-func seededAddedPoint(object uintptr, writes bool)
+func seededAddedPoint(object uintptr, writes bool) // a scheduling point, except in replays from earlier versions
 
 // SeededValue is a Value whose operations are not scheduling points.
 type SeededValue Value
