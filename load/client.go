@@ -40,9 +40,9 @@ func newSettings(t load.Target) settings {
 	return s
 }
 
-// of returns the settings with their placeholders replaced by the values of a user's iteration. In a workflow without a
-// data file or values of its own, the gate has already replaced all placeholders.
-func (s settings) of(user *User) settings {
+// filledFor returns the settings with their placeholders replaced by the values of a user's iteration. In a workflow
+// without a data file or values of its own, the gate has already replaced all placeholders.
+func (s settings) filledFor(user *User) settings {
 	if s.Iteration == nil || len(s.Headers)+len(s.Checks) == 0 {
 		return s
 	}

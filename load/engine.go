@@ -105,7 +105,7 @@ func (r *runner) iterate(arrival arrivals.Arrival) error {
 	defer limited.timer.Stop()
 	whole := load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}
 	counts := &requests{env: r.env, to: r.to, limit: limited, lag: whole.Sent.Sub(whole.Planned)}
-	counts.explains, _ = r.to.(load.ExchangeRecorder)
+	counts.exchanges, _ = r.to.(load.ExchangeRecorder)
 	all, own := counts.begin(), &session{}
 	if r.plan.Closed {
 		own = &r.sessions[arrival.User]
@@ -116,7 +116,7 @@ func (r *runner) iterate(arrival arrivals.Arrival) error {
 		if user.row != nil {
 			counts.values = (*cells)(user.row)
 		}
-		transport := &bound{iteration: ctx, settings: r.settings.of(user), client: r.client, requests: counts}
+		transport := &roundTripper{iteration: ctx, settings: r.settings.filledFor(user), client: r.client, requests: counts}
 		if r.plan.Closed && r.settings.OwnConnections {
 			transport.owner = arrival.User + 1
 		}
@@ -127,7 +127,7 @@ func (r *runner) iterate(arrival arrivals.Arrival) error {
 		err = r.call(limited, user)
 	}
 	whole.End, own.state = r.env.Now(), user.State
-	judge(limited.expiring, err, &whole)
+	setOutcome(limited.expiring, err, &whole)
 	counts.end(all, whole, giveUp)
 	if r.plan.Closed {
 		arrival.PauseAfter(r.usual.pauseAfter(whole.Outcome, whole.End.Sub(whole.Sent)))
@@ -164,14 +164,14 @@ func (r *runner) rowOf(arrival arrivals.Arrival) (*rows.Row, error) {
 
 var errPanic = errors.New(causePanic)
 
-// errGone is the error of a function that has called runtime.Goexit, as FailNow of Go's tests does.
-var errGone = errors.New("the function ended its goroutine")
+// errGoexit is the error of a function that has called runtime.Goexit, as FailNow of Go's tests does.
+var errGoexit = errors.New("the function ended its goroutine")
 
 // call runs the function and turns a panic into an error. It uses a new goroutine, which runtime.Goexit may end.
 func (r *runner) call(ctx context.Context, user *User) error {
 	ended := make(chan error, 1)
 	go func() {
-		err := errGone
+		err := errGoexit
 		defer func() {
 			if value := recover(); value != nil {
 				err = fmt.Errorf("%w: %v", errPanic, value)
@@ -183,8 +183,8 @@ func (r *runner) call(ctx context.Context, user *User) error {
 	return <-ended
 }
 
-// judge sets the outcome and the cause of a sample from how a function or a step ended.
-func judge(ctx context.Context, err error, sample *load.Sample) {
+// setOutcome sets the outcome and the cause of a sample from how a function or a step ended.
+func setOutcome(ctx context.Context, err error, sample *load.Sample) {
 	var refused *url.Error
 	var system syscall.Errno
 	sample.Outcome, sample.Err = stats.Failed, err

@@ -139,7 +139,7 @@ func TestUsersOfAFunctionKeepTheirConnectionsAndRows(t *testing.T) {
 	defer server.Close()
 	got := runFile(t, folderWith(t, "a.csv", "id\n1\n2\n3\n4\n5\n"), server.URL,
 		"users: 4, iterations: 3, data: {file: a.csv}, function: f", func(ctx context.Context, user *User) error {
-			return inStep(user.Value("id"))(ctx, user)
+			return stepGetting(user.Value("id"))(ctx, user)
 		})
 	require.Equal(t, []uint64{4, 8}, []uint64{got.Counts.Connected, got.Counts.Reused})
 }

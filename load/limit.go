@@ -109,8 +109,8 @@ func (l *limit) Err() error { return context.Cause(l.consult()) }
 // AfterFunc lets package context end derived contexts without a goroutine for each.
 func (l *limit) AfterFunc(f func()) (stop func() bool) { return context.AfterFunc(l.consult(), f) }
 
-// withoutConsulting returns a context that ends with ctx. If ctx is a limit, its use does not start the timeout.
-func withoutConsulting(ctx context.Context) context.Context {
+// withoutStartingTimeout returns a context that ends with ctx. If ctx is a limit, its use does not start the timeout.
+func withoutStartingTimeout(ctx context.Context) context.Context {
 	if l, ok := ctx.(*limit); ok {
 		return l.expiring
 	}

@@ -23,7 +23,7 @@ func onVirtualTime(t *testing.T, checks []load.Check, f Function) (counted stats
 		var tally load.Tally
 		a := load.Assignment{Target: load.Target{URL: "http://127.0.0.1", Timeout: 10 * time.Second, Checks: checks}}
 		a.Target.NoKeepAlive = true
-		r := newRunner(t.Context(), machine{booted: time.Now()}, f, a, &tally)
+		r := newRunner(t.Context(), realClockEnv{booted: time.Now()}, f, a, &tally)
 		defer r.client.Close()
 		r.client.Dial = func(context.Context, string, string) (net.Conn, error) {
 			client, server := net.Pipe()
@@ -58,7 +58,7 @@ func TestThinkTimeIsNoPartOfARequest(t *testing.T) {
 		defer response.Body.Close()
 		thought := think(ctx)
 		_, err = io.ReadAll(response.Body)
-		return errors.Join(thought, err, inStep("/", "/", "/")(ctx, user), think(ctx), inStep("/")(ctx, user))
+		return errors.Join(thought, err, stepGetting("/", "/", "/")(ctx, user), think(ctx), stepGetting("/")(ctx, user))
 	})
 	requests := got.InRequests() // the measurements per request, as opposed to per iteration
 	require.Equal(t, map[string]uint64{"": 5}, causes(requests.Causes))
@@ -185,6 +185,6 @@ func TestAPauseEndsWithTheLoad(t *testing.T) {
 }
 
 func TestASlowResponseFailsItsCheck(t *testing.T) {
-	got := onVirtualTime(t, []load.Check{{Kind: load.CheckTime, Want: "3s"}}, inStep("/"))
+	got := onVirtualTime(t, []load.Check{{Kind: load.CheckTime, Want: "3s"}}, stepGetting("/"))
 	require.Equal(t, map[string]uint64{"check: slower than 3s": 1}, causes(got.Steps[0].Causes))
 }

@@ -26,15 +26,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// machine implements the part of an Env that the engine needs, on the real clock.
-type machine struct {
+// realClockEnv implements the part of an Env that the engine needs, on the real clock.
+type realClockEnv struct {
 	core.Env
 	booted time.Time
 }
 
-func (m machine) Now() core.Instant { return core.Instant(time.Since(m.booted)) }
+func (m realClockEnv) Now() core.Instant { return core.Instant(time.Since(m.booted)) }
 
-func (m machine) Sleep(ctx context.Context, d time.Duration) error {
+func (m realClockEnv) Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
@@ -53,7 +53,7 @@ func run(t *testing.T, target string, timeout time.Duration, f Function) stats.T
 func runWith(t *testing.T, table rows.Table, target string, timeout time.Duration, f Function) stats.Tally {
 	var tally load.Tally
 	var counted stats.Tally
-	require.NoError(t, engine{function: f}.Run(t.Context(), machine{booted: time.Now()}, load.Assignment{
+	require.NoError(t, engine{function: f}.Run(t.Context(), realClockEnv{booted: time.Now()}, load.Assignment{
 		Plan: load.Plan{Rate: load.PerSecond(1000), Duration: 50 * time.Millisecond},
 		Target: load.Target{
 			Method: "GET", URL: target, Timeout: timeout, Iteration: &load.Iteration{Rows: table},
@@ -146,7 +146,7 @@ func TestErrorsPanicsAndTimeoutsOfAFunctionAreCountedByCause(t *testing.T) {
 	})
 	require.Equal(t, map[string]uint64{
 		"sold out": 10, causePanic: 10, causeTimeout: 10, "connection refused": 10, causeCompleted: 9,
-		errGone.Error(): 1,
+		errGoexit.Error(): 1,
 	}, causes(got.Causes))
 	require.EqualValues(t, 10, got.Counts.Unknown)
 	require.EqualValues(t, 31, got.Counts.Failed)
@@ -287,7 +287,7 @@ func TestUsersKeepTheirStateAndCookies(t *testing.T) {
 			}
 			return nil
 		})
-	}}.Run(t.Context(), machine{booted: time.Now()}, load.Assignment{
+	}}.Run(t.Context(), realClockEnv{booted: time.Now()}, load.Assignment{
 		Plan: plan, Target: load.Target{Method: "GET", URL: server.URL, Timeout: time.Minute},
 	}, &tally))
 	tally.Drain(&counted)

@@ -17,7 +17,7 @@ func TestAFailingUserIteratesNoFasterThanASuccessfulUser(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var tally load.Tally
 		var counted stats.Tally
-		env := machine{booted: time.Now()}
+		env := realClockEnv{booted: time.Now()}
 		require.NoError(t, engine{function: func(ctx context.Context, user *User) error {
 			time.Sleep(100 * time.Millisecond)
 			if user.Iteration%2 == 0 { // the first of the two users

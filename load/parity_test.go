@@ -43,7 +43,7 @@ func runFile(t require.TestingT, folder, target, keys string, f Function) (count
 	if f != nil {
 		runs = engine{function: f}
 	}
-	env := machine{booted: time.Now()}
+	env := realClockEnv{booted: time.Now()}
 	tally := load.Tally{Now: env.Now}
 	require.NoError(t, runs.Run(context.Background(), env, load.Assignment{Plan: w.Plan, Target: w.Target}, &tally))
 	tally.Drain(&counted)
@@ -218,7 +218,7 @@ func TestAResponseThatAFunctionRejectsKeepsItsTime(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(misbehave))
 	defer server.Close()
 	rejected := figures(runFile(t, "", server.URL, "users: 2, iterations: 1, function: f",
-		asStep(inStep("/"), func(context.Context, *User) error { return errors.New("nothing was found") })))
+		asStep(stepGetting("/"), func(context.Context, *User) error { return errors.New("nothing was found") })))
 	require.EqualValues(t, 2, rejected["timed requests"])
 	require.Equal(t, map[string]uint64{"failed 200 nothing was found": 2}, rejected["causes of requests"])
 }

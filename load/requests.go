@@ -22,16 +22,16 @@ type requests struct {
 	env core.Env
 	to  load.RequestRecorder
 	// Receives requests with their responses, as examples; nil if the recorder wants none.
-	explains load.ExchangeRecorder
-	values   load.ValueSource // the row of the iteration; nil without a data file
-	limit    *limit           // the iteration's timeout
-	inFlight sync.WaitGroup   // requests of User.HTTP, and their streams
-	mu       sync.Mutex       // a function may send requests from several goroutines
-	lag      time.Duration    // how late the iteration has started; 0 once that was added to its first request
-	open     []*exchange      // not recorded yet
-	scopes   []*scope         // the iteration, and then the steps that it is in
-	recorded int              // the number of requests that were recorded
-	ended    bool             // the function has returned: nothing more is sent
+	exchanges load.ExchangeRecorder
+	values    load.ValueSource // the row of the iteration; nil without a data file
+	limit     *limit           // the iteration's timeout
+	inFlight  sync.WaitGroup   // requests of User.HTTP, and their streams
+	mu        sync.Mutex       // a function may send requests from several goroutines
+	lag       time.Duration    // how late the iteration has started; 0 once that was added to its first request
+	open      []*exchange      // not recorded yet
+	scopes    []*scope         // the iteration, and then the steps that it is in
+	recorded  int              // the number of requests that were recorded
+	ended     bool             // the function has returned: nothing more is sent
 }
 
 // exchange is one request of User.HTTP, with the redirects that it follows.
@@ -67,7 +67,7 @@ func newScope() *scope { return &scope{last: load.Sample{Outcome: stats.OK}} }
 func (r *requests) start(redirect *http.Response, target *load.Target) (*exchange, loadhttp.Call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	call := loadhttp.Call{Planned: r.env.Now(), Keep: loadhttp.MaxKept, Exchanges: r.explains}
+	call := loadhttp.Call{Planned: r.env.Now(), Keep: loadhttp.MaxKept, Exchanges: r.exchanges}
 	if r.ended {
 		return nil, call
 	}

@@ -26,7 +26,7 @@ func runOnce(t *testing.T, target load.Target, f Function) (counted stats.Tally)
 		target.Timeout = time.Minute
 	}
 	var tally load.Tally
-	require.NoError(t, engine{function: f}.Run(t.Context(), machine{booted: time.Now()}, load.Assignment{
+	require.NoError(t, engine{function: f}.Run(t.Context(), realClockEnv{booted: time.Now()}, load.Assignment{
 		Plan: load.Plan{Rate: load.PerSecond(1), Duration: time.Millisecond}, Target: target,
 	}, &tally))
 	tally.Drain(&counted)
@@ -48,8 +48,8 @@ func fetch(ctx context.Context, user *User, url string) (string, error) {
 	return string(body), err
 }
 
-// inStep returns a function with one step that sends a GET request to each path, and ignores the responses.
-func inStep(paths ...string) Function {
+// stepGetting returns a function with one step that sends a GET request to each path, and ignores the responses.
+func stepGetting(paths ...string) Function {
 	return func(ctx context.Context, user *User) error {
 		return user.Step(ctx, "pay", func(ctx context.Context) (failed error) {
 			for _, path := range paths {
@@ -90,14 +90,14 @@ func TestAStepHasTheOutcomeOfItsRequests(t *testing.T) {
 			paths: []string{"/"}, checks: []load.Check{{Kind: load.CheckHeader, Name: "Etag"}}, cause: "no Etag",
 		},
 	} {
-		got := runOnce(t, load.Target{URL: server.URL, Checks: c.checks}, inStep(c.paths...))
+		got := runOnce(t, load.Target{URL: server.URL, Checks: c.checks}, stepGetting(c.paths...))
 		step := got.Steps[0]
 		require.Equal(t, c.cause == "", step.Counts.OK == 1, name)
 		require.Equal(t, step.Counts.Errors(), got.InRequests().Counts.Errors(), name)
 		require.Contains(t, step.Causes[0].String(), c.cause, name)
 	}
 	got := runOnce(t, load.Target{URL: server.URL}, func(ctx context.Context, user *User) error {
-		return errors.Join(inStep("/broken")(ctx, user), inStep("/")(ctx, user))
+		return errors.Join(stepGetting("/broken")(ctx, user), stepGetting("/")(ctx, user))
 	})
 	require.EqualValues(t, 1, got.Steps[0].Counts.OK, "a failure belongs to its own step")
 }
@@ -172,6 +172,6 @@ func TestRedirectsHaveTheWorkflowsLimits(t *testing.T) {
 	defer server.Close()
 	target := load.Target{URL: server.URL, Redirects: 1, RedirectHosts: []string{"login.invalid"}}
 	for path, want := range map[string]string{"/1": "200", "/2": "too many", "/away": "another host"} {
-		require.Contains(t, runOnce(t, target, inStep(path)).Causes[0].String(), want)
+		require.Contains(t, runOnce(t, target, stepGetting(path)).Causes[0].String(), want)
 	}
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// bound is the http.RoundTripper that is bound to one iteration. It sends and checks each request with the client that
-// job files use, and abandons the request when the iteration ends. That includes requests without the iteration's
-// context, as from HTTP.Get.
-type bound struct {
+// roundTripper is the http.RoundTripper that is bound to one iteration. It sends and checks each request with the
+// client that job files use, and abandons the request when the iteration ends. That includes requests without the
+// iteration's context, as from HTTP.Get.
+type roundTripper struct {
 	iteration context.Context
 	settings  settings
 	client    *loadhttp.Client
@@ -29,7 +29,7 @@ type bound struct {
 }
 
 // newClient returns a User.HTTP.
-func (b *bound) newClient(jar http.CookieJar) *http.Client {
+func (b *roundTripper) newClient(jar http.CookieJar) *http.Client {
 	return &http.Client{Transport: b, Jar: jar, CheckRedirect: func(next *http.Request, via []*http.Request) error {
 		err := b.settings.checkRedirect(next, via)
 		if err != nil {
@@ -40,9 +40,9 @@ func (b *bound) newClient(jar http.CookieJar) *http.Client {
 }
 
 // RoundTrip implements http.RoundTripper.
-func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
+func (b *roundTripper) RoundTrip(r *http.Request) (*http.Response, error) {
 	target, invalid := b.settings.target(r)
-	own := withoutConsulting(r.Context()) // using this context does not start the function's timeout
+	own := withoutStartingTimeout(r.Context()) // using this context does not start the function's timeout
 	if err := cmp.Or(own.Err(), b.iteration.Err()); err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (b *bound) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // send sends a request. If invalid is not nil, or the request cannot be built, it returns a failed sample instead.
-func (b *bound) send(call loadhttp.Call, target load.Target, invalid error) (answer loadhttp.Answer) {
+func (b *roundTripper) send(call loadhttp.Call, target load.Target, invalid error) (answer loadhttp.Answer) {
 	if invalid == nil {
 		call.Request, invalid = loadhttp.NewRequest(target)
 	}

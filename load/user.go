@@ -65,7 +65,7 @@ func (u *User) Step(ctx context.Context, name string, do func(ctx context.Contex
 	err := do(ctx)
 	u.requests.limit.suspend()
 	sample := load.Sample{Planned: start, Sent: start, End: u.requests.env.Now()}
-	judge(withoutConsulting(ctx), err, &sample)
+	setOutcome(withoutStartingTimeout(ctx), err, &sample)
 	if sample.Cause == causeTimeout && !wasExpired {
 		sample.Cause = causeStepTimeout
 	}
@@ -77,7 +77,7 @@ func (u *User) Step(ctx context.Context, name string, do func(ctx context.Contex
 // time, also inside a step. If ctx ends earlier, Pause returns its error.
 func (u *User) Pause(ctx context.Context, d time.Duration) error {
 	defer u.requests.beginPause(max(d, 0))()
-	ctx = withoutConsulting(ctx)
+	ctx = withoutStartingTimeout(ctx)
 	select {
 	case <-time.After(d):
 		return nil

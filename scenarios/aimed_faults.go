@@ -62,22 +62,22 @@ type aimedFault struct {
 // aimer injects faults one after another, each at its moment.
 type aimer struct {
 	*Stage
-	draw   func(label string) aimedFault
-	number int    // index of the next fault
-	total  int    // number of faults in the run
-	next   moment // the moment that triggers the next fault
-	skip   int    // how many facts that match a.next are skipped before the fault
-	isDue  bool   // facts trigger nothing: a fault is about to begin, or none is prepared
+	draw      func(label string) aimedFault
+	nextFault int    // index of the next fault
+	maxFaults int    // number of faults in the run
+	next      moment // the moment that triggers the next fault
+	skip      int    // how many facts that match a.next are skipped before the fault
+	isDue     bool   // facts trigger nothing: a fault is about to begin, or none is prepared
 
-	link       sim.Link        // the link of the last message that a fault has hit; see aimed_messages.go
-	method     string          // the method of that message
-	delayed    time.Duration   // the delay of that message, or 0 if it is lost
-	longDelays []time.Duration // additional, long message delays, after which a worker may count as lost
-	outlive    bool            // each message that is hit arrives after its sender has been replaced
+	link           sim.Link        // the link of the last message that a fault has hit; see aimed_messages.go
+	method         string          // the method of that message
+	delayed        time.Duration   // the delay of that message, or 0 if it is lost
+	longDelays     []time.Duration // additional, long message delays, after which a worker may count as lost
+	outlivesSender bool            // each message that is hit arrives after its sender has been replaced
 
-	open      int  // faults that have not ended
-	unsettled int  // open faults, plus ended faults after which the cluster is still settling
-	mayLose   bool // a worker may be lost since the cluster last settled
+	openFaults    int  // faults that have not ended
+	unsettled     int  // open faults, plus ended faults after which the cluster is still settling
+	mayLoseWorker bool // a worker may be lost since the cluster last settled
 }
 
 // momentWait is how long a fault waits for its moment. After that, the next applied entry triggers the fault.
@@ -85,27 +85,27 @@ const momentWait = 5 * time.Second
 
 // aimFaults schedules the aimed faults of a run. Their count is drawn from numbers, and draw draws each fault.
 func (s *Stage) aimFaults(draw func(label string) aimedFault, numbers ...int) {
-	a := &aimer{Stage: s, draw: draw, total: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
+	a := &aimer{Stage: s, draw: draw, maxFaults: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
 	begin := a.aimAtMessages
 	if !s.generated.aimsAtMessages {
 		s.watch(a.observe)
 		begin = func() { a.prepare(firstMoments()) }
 	}
-	s.World.After(s.generated.idle+400*time.Millisecond, "aim", begin) // after all boots
+	s.World.After(s.generated.submitDelay+400*time.Millisecond, "aim", begin) // after all boots
 }
 
-func (a *aimer) label() string { return "fault " + number(a.number) }
+func (a *aimer) label() string { return "fault " + oneBased(a.nextFault) }
 
 // prepare draws the moment of the next fault.
 func (a *aimer) prepare(moments []moment) {
-	if a.number == a.total {
+	if a.nextFault == a.maxFaults {
 		return
 	}
 	a.next = check.Draw(a.Run, a.label()+" comes when", slices.Concat(moments, a.generated.moments)...)
 	a.skip, a.isDue = check.Draw(a.Run, a.label()+" skips", 0, 0, 1, 2, 5), false
-	prepared := a.number
+	prepared := a.nextFault
 	a.World.After(momentWait, "aim", func() {
-		if a.number == prepared {
+		if a.nextFault == prepared {
 			a.next, a.skip = momentOf[fact.Applied](""), 0
 		}
 	})
@@ -126,17 +126,17 @@ func (a *aimer) observe(o sim.Observation) {
 		f := a.draw(a.label())
 		delay := check.Draw(a.Run, a.label()+" is delayed by", 0, 0, ms/2, 3*ms/2, 4*ms, 25*ms, 400*ms)
 		a.World.After(delay, string(f.kind), func() {
-			a.reach(f, a.next.name)
+			a.recordCoverage(f, a.next.name)
 			a.inject(f, worker)
-			a.number++
+			a.nextFault++
 			a.prepare(laterMoments())
 		})
 	})
 }
 
-// reach records the kind of a fault and its moment as a coverage state, so that a search favors the scenario while it
-// finds new combinations.
-func (a *aimer) reach(f aimedFault, at string) { a.Run.Reached(string(f.kind) + " at: " + at) }
+// recordCoverage records the kind of a fault and its moment as a coverage state, so that a search favors the scenario
+// while it finds new combinations.
+func (a *aimer) recordCoverage(f aimedFault, at string) { a.Run.Reached(string(f.kind) + " at: " + at) }
 
 // place identifies a worker by the number of its datacenter, and its number within that datacenter.
 type place struct{ dc, worker int }
@@ -177,26 +177,26 @@ func (a *aimer) inject(f aimedFault, near place) {
 	}
 }
 
-// begin records in the audit that a fault begins. worker names the worker that the fault may take down, or is empty.
-// The caller calls healed when the fault is over.
-func (a *aimer) begin(worker string) (healed func()) {
-	a.open, a.unsettled = a.open+1, a.unsettled+1
-	a.mayLose = a.mayLose || worker != ""
+// beginFault records in the audit that a fault begins. worker names the worker that the fault may take down, or is
+// empty. The caller calls healed when the fault is over.
+func (a *aimer) beginFault(worker string) (healed func()) {
+	a.openFaults, a.unsettled = a.openFaults+1, a.unsettled+1
+	a.mayLoseWorker = a.mayLoseWorker || worker != ""
 	a.audit.Disturbed = a.World.Now() + time.Hour // nodes may be unreachable until healed resets this time
 	a.audit.Model.Disturb(worker)
 	return func() {
-		a.open--
-		if a.open == 0 {
+		a.openFaults--
+		if a.openFaults == 0 {
 			a.audit.Disturbed = a.World.Now()
 		}
 		settle := a.audit.SettleTime()
-		if a.mayLose {
+		if a.mayLoseWorker {
 			settle += a.audit.LossTime()
 		}
 		// MaybeAfter is like After, but the run may end before the callback is due.
 		a.World.MaybeAfter(settle, "recovered", func() {
 			a.unsettled--
-			a.mayLose = a.mayLose && a.unsettled > 0
+			a.mayLoseWorker = a.mayLoseWorker && a.unsettled > 0
 		})
 	}
 }

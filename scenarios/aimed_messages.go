@@ -23,24 +23,24 @@ func (a *aimer) aimAtMessages() {
 	hinders := check.Draw(a.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)
 	a.isDue = false // isDue is set while a fault is about to begin
 	a.World.AddRule("aimed fault", func(p sim.Packet) sim.Verdict {
-		if a.total == 0 || isOfLedger(p) {
+		if a.maxFaults == 0 || isLedgerPacket(p) {
 			return sim.NextRule()
 		}
 		kind := kinds.Of(p.Body)
-		if a.isDue || seenBy[kind] > a.number {
+		if a.isDue || seenBy[kind] > a.nextFault {
 			return sim.NextRule()
 		}
 		outOf := oneIn
-		if a.number > 0 && seenBy[kind] == 0 {
+		if a.nextFault > 0 && seenBy[kind] == 0 {
 			outOf = 3
 		}
-		seenBy[kind] = a.number + 1
+		seenBy[kind] = a.nextFault + 1
 		switch {
-		case a.number < a.total && a.World.Chance(choice.Fault, a.label()+" comes at "+kind, 1, outOf):
+		case a.nextFault < a.maxFaults && a.World.Chance(choice.Fault, a.label()+" comes at "+kind, 1, outOf):
 			return a.hit(p, kind)
 		// a.unsettled counts the faults from which the cluster has not recovered yet.
 		case hinders && a.unsettled > 0 && a.World.Chance(choice.Fault, a.label()+" hinders "+kind, 1, outOf):
-			return a.hinder(a.label()+" delays "+kind+" by", nil)
+			return a.dropOrDelay(a.label()+" delays "+kind+" by", nil)
 		}
 		return sim.NextRule()
 	})
@@ -53,17 +53,17 @@ func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 	a.World.After(0, "aim", func() {
 		for range check.Draw(a.Run, a.label()+" is the first of", 1, 1, 2) {
 			if f := a.draw(a.label()); f.kind != "" {
-				a.reach(f, kind+", delayed by "+a.delayed.String())
+				a.recordCoverage(f, kind+", delayed by "+a.delayed.String())
 				a.inject(f, near)
 			}
-			a.number++
+			a.nextFault++
 		}
 		a.isDue = false
 	})
-	if a.outlive { // the message is to arrive after its sender has been replaced
+	if a.outlivesSender { // the message is to arrive after its sender has been replaced
 		return a.delayPacket(check.Draw(a.Run, a.label()+" is outlived by", quickTimeout*4/5, 3*quickTimeout))
 	}
-	return a.hinder(a.label()+" delays its message by", a.longDelays)
+	return a.dropOrDelay(a.label()+" delays its message by", a.longDelays)
 }
 
 // aimAt makes a packet the target of the next faults, and returns a worker near the packet's sender or receiver.
@@ -79,14 +79,14 @@ func methodOf(kind string) string {
 	return method
 }
 
-func isOfLedger(p sim.Packet) bool { return p.Link.From == topo.Ledger || p.Link.To == topo.Ledger }
+func isLedgerPacket(p sim.Packet) bool { return p.Link.From == topo.Ledger || p.Link.To == topo.Ledger }
 
-// hinder loses or delays a packet. long has further delays to draw from, after which a worker may count as lost.
-func (a *aimer) hinder(label string, long []time.Duration) sim.Verdict {
+// dropOrDelay loses or delays a packet. long has further delays to draw from, after which a worker may count as lost.
+func (a *aimer) dropOrDelay(label string, long []time.Duration) sim.Verdict {
 	const lost = 0
 	delay := check.Draw(a.Run, label, append([]time.Duration{quickTimeout * 4 / 5, lost, lost, quickTimeout * 9 / 5},
 		long...)...)
-	a.mayLose = a.mayLose || slices.Contains(long, delay)
+	a.mayLoseWorker = a.mayLoseWorker || slices.Contains(long, delay)
 	return a.delayPacket(delay)
 }
 
@@ -95,7 +95,7 @@ func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
 	a.delayed = delay
 	// The audit counts the delay as a fault: begin records its beginning, and returns the function that records its
 	// end.
-	a.World.After(delay, "delivered", a.begin(""))
+	a.World.After(delay, "delivered", a.beginFault(""))
 	if delay == 0 {
 		return sim.DropPacket()
 	}

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// asNew is the key of the failure in which the cluster is not as good as new: faults or jobs have leaked tasks or
-	// state.
-	asNew    = "as new"
+	// keyAsNew is the key of the failure in which the cluster is not as good as new: faults or jobs have leaked tasks
+	// or state.
+	keyAsNew = "as new"
 	wasAsNew = "the cluster was as new" // the coverage state of a run that has passed this check
 	// asNewRetention is how long the check waits for jobs to expire. That is longer than a burst of faults at call
 	// sites lasts (see generated_sites.go).
@@ -25,7 +25,7 @@ const (
 // expectAsNew adds a leak check to some runs: after all jobs have expired, no gate, manager or worker (role) may hold
 // more tasks, entries or reservations than at its start.
 func (s *Stage) expectAsNew() {
-	s.generated.idle = time.Second // how long clients wait before their first job
+	s.generated.submitDelay = time.Second // how long clients wait before their first job
 	// A cluster with several gates is not checked, because a deposed leader keeps the state of its last term.
 	if s.Shape.Gates > 0 || !check.Draw(s.Run, "all jobs expire", false, true) {
 		return
@@ -59,7 +59,7 @@ func (s *Stage) awaitFootprint(env core.Env, before []map[string]int64) {
 	for i, field := range fields {
 		fields[i] = fmt.Sprintf("%s is %d, and was %d", field, now[field], before[0][field])
 	}
-	s.Run.Unreachable(asNew, "all jobs have expired, but %s; if a role is meant to keep that, list it in mayDiffer",
+	s.Run.Unreachable(keyAsNew, "all jobs have expired, but %s; if a role is meant to keep that, list it in mayDiffer",
 		strings.Join(fields[:min(len(fields), 12)], "; "))
 }
 

@@ -33,11 +33,11 @@ func staleLevel() *Scenario {
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 4,
 			Manager: func(s *Stage, dc int, c *manager.Config) {
 				c.Heartbeat = 200 * time.Millisecond
-				c.ExtraFill = s.audit.ReadBy(dc, s.pressure("pressure on "+topo.Manager(dc), 16))
+				c.ExtraFill = s.audit.RecordFill(dc, s.pressure("pressure on "+topo.Manager(dc), 16))
 			},
 		},
-		needs:      fineWindows,
-		Invariants: []string{invariant.NoPushUnderReject, invariant.Conservation, invariant.Capacity},
+		needsDetails: fineWindows,
+		Invariants:   []string{invariant.NoPushUnderReject, invariant.Conservation, invariant.Capacity},
 		Sometimes: []string{
 			"the level rose to REJECT", "the level fell from REJECT", "held windows were pushed after REJECT",
 		},
@@ -45,7 +45,7 @@ func staleLevel() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				specs := []protocol.JobSpec{s.job("j-1", 40, 4*time.Second), s.job("j-2", 20, 5*time.Second)}
 				s.runTogether(env, c, specs)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -63,7 +63,7 @@ func withheldProgress() *Scenario {
 			Manager: func(s *Stage, dc int, c *manager.Config) {
 				c.Heartbeat = 200 * time.Millisecond
 				readings := check.Draw(s.Run, "readings of "+topo.Manager(dc), 0, 25, 60, 1000)
-				c.ExtraFill = s.audit.ReadBy(dc, func() float64 {
+				c.ExtraFill = s.audit.RecordFill(dc, func() float64 {
 					readings--
 					if readings < 0 {
 						return 0
@@ -72,16 +72,16 @@ func withheldProgress() *Scenario {
 				})
 			},
 		},
-		needs:      fullPace, // short windows, the full rate of requests, and fast heartbeats
-		Invariants: []string{invariant.Liveness, invariant.NoPushUnderReject, invariant.Conservation},
-		Sometimes:  []string{"the level rose to REJECT", "a job was COMPLETED"},
+		needsDetails: fullPace, // short windows, the full rate of requests, and fast heartbeats
+		Invariants:   []string{invariant.Liveness, invariant.NoPushUnderReject, invariant.Conservation},
+		Sometimes:    []string{"the level rose to REJECT", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				// sized returns the second duration in most runs, to save time.
-				spec := s.job("j", 20, sized(s, 8*time.Second, 5*time.Second))
+				spec := s.job("j", 20, fullOrReduced(s, 8*time.Second, 5*time.Second))
 				spec.Stuck = time.Second
 				s.mustComplete(env, c, []protocol.JobSpec{spec})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -97,7 +97,7 @@ type phase struct {
 func (s *Stage) pressure(label string, phases int) func() float64 {
 	plan := make([]phase, phases)
 	for i := range plan {
-		plan[i] = check.Draw(s.Run, label+" "+number(i),
+		plan[i] = check.Draw(s.Run, label+" "+oneBased(i),
 			phase{0, 10}, phase{1, 1}, phase{0, 3}, phase{1, 4},
 			phase{0.75, 8}, phase{1, 12}, phase{0.9, 8}, phase{1, 30},
 			phase{0.95, 40}, phase{0.85, 8}, phase{0.7, 8}, phase{0.6, 8}) // near the thresholds of the levels
@@ -158,19 +158,19 @@ func slowMerger() *Scenario {
 			"a job was CANCELLED", "a job was COMPLETED",
 		},
 		Body: func(s *Stage) {
-			s.slow(topo.Gate)
+			s.slowDownCPU(topo.Gate)
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					first := s.inSmallWindows("j-"+number(i)+"-1", 3*time.Second)
+					first := s.inSmallWindows("j-"+oneBased(i)+"-1", 3*time.Second)
 					first.Workflows[0].Cores = 4
 					if i > 0 {
 						s.cancelAfter(env, c, first, 2*time.Second)
 					} else {
 						second := first
-						second.Name = "j-" + number(i) + "-2"
+						second.Name = "j-" + oneBased(i) + "-2"
 						s.runTogether(env, c, []protocol.JobSpec{first, second})
 					}
-					s.waitForRemoval(env)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},

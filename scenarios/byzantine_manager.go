@@ -126,25 +126,25 @@ func (r *byzantineManager) play(share *byzantineShare) {
 		r.stage.sleep(r.env, time.Duration(10+r.env.Rand().IntN(150))*time.Millisecond)
 		switch act := r.env.Rand().IntN(8); {
 		case act < 3:
-			r.inOrder(share, false)
+			r.sendValidEntry(share, false)
 		case act == 3 && r.breaks:
-			r.contradiction(share)
+			r.sendContradiction(share)
 		case act == 4:
 			noRelay := []byte("\x22\xff\xff\xff\xff\x01") // the length of a report, without the report
 			_ = r.node.Notify(r.env.Context(), r.gate, core.Low, protocol.MethodRelay, noRelay)
 		default:
-			r.foreign(share, act)
+			r.sendStrayEntry(share, act)
 		}
 		if !share.ended && r.env.Rand().IntN(40) == 0 {
-			r.inOrder(share, true)
+			r.sendValidEntry(share, true)
 			r.finish(share)
 		}
 	}
 }
 
-// inOrder sends a valid entry, as a worker does: for one executed arrival, or, if final, for all remaining
+// sendValidEntry sends a valid entry, as a worker does: for one executed arrival, or, if final, for all remaining
 // arrivals, which were not started.
-func (r *byzantineManager) inOrder(share *byzantineShare, final bool) {
+func (r *byzantineManager) sendValidEntry(share *byzantineShare, final bool) {
 	if share.ended || share.cumulative.Planned() >= share.arrivals {
 		return
 	}
@@ -173,17 +173,17 @@ func (r *byzantineManager) inOrder(share *byzantineShare, final bool) {
 	r.send(e)
 }
 
-// contradiction sends counts that do not add up, under the next number. The gate accepts nothing of the stream
+// sendContradiction sends counts that do not add up, under the next number. The gate accepts nothing of the stream
 // after that.
-func (r *byzantineManager) contradiction(share *byzantineShare) {
+func (r *byzantineManager) sendContradiction(share *byzantineShare) {
 	e := r.entry(share, share.n+1)
 	e.Delta.OK, e.Cumulative.OK, e.Position = 2, share.cumulative.OK+7, 1<<40
 	share.n, share.ended = share.n+1, true
 	r.send(e)
 }
 
-// foreign sends entries that this node has no right to send, or that belong to no stream.
-func (r *byzantineManager) foreign(share *byzantineShare, act int) {
+// sendStrayEntry sends entries that this node has no right to send, or that belong to no stream.
+func (r *byzantineManager) sendStrayEntry(share *byzantineShare, act int) {
 	e := r.entry(share, 1)
 	e.Delta.OK, e.Cumulative.OK, e.Position = 1, 1, 1
 	switch act {

@@ -27,8 +27,8 @@ func stuckCallbacks() *Scenario {
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 4,
 			Client: func(c *client.Config) { c.Queue = 4 },
 		},
-		needs:      fineWindows, // most runs save time with longer windows; these must not
-		Invariants: []string{invariant.CallbackIsolation, invariant.ClientOrder, invariant.TerminalState},
+		needsDetails: fineWindows, // most runs save time with longer windows; these must not
+		Invariants:   []string{invariant.CallbackIsolation, invariant.ClientOrder, invariant.TerminalState},
 		Sometimes: []string{
 			"a callback panicked", "a callback never returned", "a callback slept",
 			"a stuck subscription's pushes were dropped",
@@ -37,9 +37,9 @@ func stuckCallbacks() *Scenario {
 			plan := s.drawMisbehaviors()
 			s.Client(0, func(env core.Env, c *client.Client) {
 				var sessions []*client.Session
-				lasts := sized(s, 4*time.Second, 3*time.Second)
+				lasts := fullOrReduced(s, 4*time.Second, 3*time.Second)
 				for n := range 2 {
-					session := s.mustSubmit(env, c, s.localJob("j-"+number(n), 30, lasts))
+					session := s.mustSubmit(env, c, s.oneSiteJob("j-"+oneBased(n), 30, lasts))
 					sessions = append(sessions, session)
 				}
 				// Only the first job has subscribers that misbehave. Both jobs also have a well-behaved subscriber.
@@ -50,9 +50,9 @@ func stuckCallbacks() *Scenario {
 					s.subscribe(session, "good", client.Callbacks{Windows: func([]stats.Window) {}})
 				}
 				for _, session := range sessions {
-					s.await(env, session, longEnough)
+					s.await(env, session, maxJobWait)
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

@@ -38,7 +38,7 @@ func (s *Stage) cancelAfter(env core.Env, c *client.Client, spec protocol.JobSpe
 	}
 	s.sleep(env, after)
 	s.cancelAndWait(env, c, session.Job())
-	s.await(env, session, longEnough)
+	s.await(env, session, maxJobWait)
 }
 
 func cancelRunning() *Scenario {
@@ -55,7 +55,7 @@ func cancelRunning() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.cancelAfter(env, c, s.job("j", 60, 10*time.Second), 2*time.Second)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -83,13 +83,13 @@ func cancelAtAnyMoment() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					for n := range 3 {
-						label := topo.Client(i) + " cancels job " + number(n) + " after"
+						label := topo.Client(i) + " cancels job " + oneBased(n) + " after"
 						after := check.Draw(s.Run, label, 1000, 0, 5, 200, 1010, 1020, 1050, 1100, 1300)
-						spec := s.job("j-"+number(i)+"-"+number(n), 40, time.Second)
+						spec := s.job("j-"+oneBased(i)+"-"+oneBased(n), 40, time.Second)
 						spec.Workflows[0].Cores = 1
 						s.cancelAfter(env, c, spec, time.Duration(after)*time.Millisecond)
 					}
-					s.waitForRemoval(env)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -109,7 +109,7 @@ func cancelQueued() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				group := core.NewGroup(env, env.Context())
 				for n := range 5 {
-					spec := s.job("j-"+number(n), 20, 2*time.Second)
+					spec := s.job("j-"+oneBased(n), 20, 2*time.Second)
 					spec.Deadline = 30 * time.Second
 					group.Go(spec.Name, func(context.Context) error {
 						if n%2 == 1 {
@@ -121,7 +121,7 @@ func cancelQueued() *Scenario {
 					})
 				}
 				_ = group.Wait()
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -148,13 +148,13 @@ func cancelDispatching() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 4 {
-					after := check.Draw(s.Run, "cancel "+number(n)+" after", 0, 1, 2, 4, 20, 500)
-					s.cancelAfter(env, c, s.job("j-"+number(n), 30, time.Minute),
+					after := check.Draw(s.Run, "cancel "+oneBased(n)+" after", 0, 1, 2, 4, 20, 500)
+					s.cancelAfter(env, c, s.job("j-"+oneBased(n), 30, time.Minute),
 						time.Duration(after)*time.Millisecond)
 				}
-				last := s.job("last", 30, sized(s, time.Second, 200*time.Millisecond))
+				last := s.job("last", 30, fullOrReduced(s, time.Second, 200*time.Millisecond))
 				s.runTogether(env, c, []protocol.JobSpec{last})
-				s.waitForStrays(env) // waits long enough to notice load that should have stopped
+				s.waitUntilLoadStops(env) // waits long enough to notice load that should have stopped
 			})
 		},
 	}
@@ -179,7 +179,7 @@ func cancelAgainstSuccessor() *Scenario {
 				spec := s.job("j", 20, time.Minute)
 				spec.LostWorkers = check.Draw(s.Run, "policy", protocol.LostRedispatch, protocol.LostFail)
 				s.cancelAfter(env, c, spec, time.Duration(after)*time.Millisecond)
-				s.waitForStrays(env)
+				s.waitUntilLoadStops(env)
 			})
 		},
 	}

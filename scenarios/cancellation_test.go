@@ -21,13 +21,13 @@ func cancelWhileHalfOpen(afterFault time.Duration) (took time.Duration, failure 
 	sc := Scenario{InWorld: true, Shape: Shape{Datacenters: 1, Workers: 1, Clients: 1}, Body: func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {
 			session := s.startLongJob(env, c)
-			s.disturb(env) // for the invariants, the last fault ends now
+			s.runFaults(env) // for the invariants, the last fault ends now
 			s.sleep(env, afterFault)
 			s.World.HalfOpen(topo.Manager(0), topo.Worker(0, 0))
 			s.World.HalfOpen(topo.Gate, topo.Manager(0))
 			began := s.World.Now()
 			s.cancelAndWait(env, c, session.Job())
-			s.await(env, session, longEnough)
+			s.await(env, session, maxJobWait)
 			took = s.World.Now() - began
 		})
 	}}

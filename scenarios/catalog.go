@@ -19,7 +19,7 @@ func All() []*Scenario {
 		results(),
 		reconnectingClients(),
 		sessions(),
-		storming(),
+		connectionStorms(),
 		submission(),
 		dependencies(),
 		cancellation(),
@@ -35,7 +35,7 @@ func All() []*Scenario {
 		gateLoss(),
 		gateRestarts(),
 		interruptions(),
-		shortfalls(),
+		incompleteJobs(),
 		ledgerOutages(),
 		severalGates(),
 		shutdown(),
@@ -44,14 +44,14 @@ func All() []*Scenario {
 	)
 	// Note which repetitive work the runs of each scenario may leave out, to save CPU time.
 	for _, sc := range all {
-		sc.saves = sc.possibleSavings()
+		sc.omittable = sc.possibleSavings()
 	}
 	return all
 }
 
 // InvariantNames lists all invariants by name.
 func InvariantNames() (names []string) {
-	for _, d := range slices.Concat(invariant.Definitions(), invariant.OfTheGate()) {
+	for _, d := range slices.Concat(invariant.Definitions(), invariant.GateDefinitions()) {
 		names = append(names, d.Name)
 	}
 	return names

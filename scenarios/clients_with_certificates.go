@@ -44,19 +44,19 @@ func clientFloods() *Scenario {
 			others := s.Shape.Clients - 1
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := 0; others > 0; n++ {
-					s.submitFlood(env, c, "flood-"+number(n))
+					s.submitFlood(env, c, "flood-"+oneBased(n))
 				}
-				s.waitForRest(env, 15*time.Second+removalWait) // until all jobs have ended
+				s.waitUntilIdle(env, 15*time.Second+removalWait) // until all jobs have ended
 			})
 			for i := 1; i < s.Shape.Clients; i++ {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					for n := range sized(s, 4, 2) {
+					for n := range fullOrReduced(s, 4, 2) {
 						s.sleep(env, check.Draw(s.Run, topo.Client(i)+" waits", time.Second, 0, 100*time.Millisecond,
 							3*time.Second))
-						s.mustKeepPace(env, c, "calm-"+number(i)+"-"+number(n))
+						s.mustKeepPace(env, c, "calm-"+oneBased(i)+"-"+oneBased(n))
 					}
 					others--
-					s.waitForRemoval(env)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -93,7 +93,7 @@ func (s *Stage) mustKeepPace(env core.Env, c *client.Client, name string) {
 		return
 	}
 	s.audit.ExpectCompleted(session.Job())
-	s.await(env, session, longEnough)
+	s.await(env, session, maxJobWait)
 	took := s.World.Now() - began
 	s.Run.Watermark("time of a job beside a flood, ms", took.Milliseconds())
 	if took > longest {
@@ -127,14 +127,14 @@ func gatesKnowOwners() *Scenario {
 					s.failLeader(env, "the takeover")
 				})
 				s.awaitCompleted(env, session)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 			s.Client(1, func(env core.Env, c *client.Client) {
 				for job == "" && s.World.Now() < 5*time.Second {
 					s.sleep(env, 10*time.Millisecond)
 				}
 				for n := range 20 {
-					s.useForeignJob(env, c, job, check.Draw(s.Run, "attempt "+number(n), "status",
+					s.useForeignJob(env, c, job, check.Draw(s.Run, "attempt "+oneBased(n), "status",
 						"cancel", "follow", "list"))
 					s.sleep(env, 400*time.Millisecond)
 				}

@@ -31,9 +31,9 @@ func skewedClocks() *Scenario {
 		FaultsFrom: time.Millisecond, FaultsUntil: 15 * time.Second,
 		// Aim adjusts the faults. fullPace keeps runs from saving CPU time with longer windows, a lower rate or slower
 		// heartbeats.
-		Aim:        func(f *sim.Faults) { f.Intensity = 12 },
-		needs:      fullPace,
-		Invariants: []string{invariant.LateEntries, invariant.Conservation},
+		Aim:          func(f *sim.Faults) { f.Intensity = 12 },
+		needsDetails: fullPace,
+		Invariants:   []string{invariant.LateEntries, invariant.Conservation},
 		Sometimes: []string{
 			"an entry was late", "an entry was too old for its window", "an entry was too far ahead",
 		},
@@ -53,7 +53,7 @@ func skewedClocks() *Scenario {
 				tight.Windows.Size, tight.Windows.DriftTolerance = 100*time.Millisecond, 10*time.Millisecond
 				tight.Windows.ClosingTolerance, tight.Windows.MaximumAge = 100*time.Millisecond, 250*time.Millisecond
 				s.runTogether(env, c, []protocol.JobSpec{tight})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

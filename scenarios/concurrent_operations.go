@@ -38,7 +38,7 @@ func sameJobsAtOnce() *Scenario {
 			"a key was known", "a cancel was accepted", "a cancel came too late", "a cancel came twice",
 			"a job was CANCELLED", "a job was COMPLETED", "a forgotten job was asked for",
 		},
-		Body: atOnce(1500*time.Millisecond, "status", "submit", "status", "cancel"),
+		Body: repeatOperations(1500*time.Millisecond, "status", "submit", "status", "cancel"),
 	}
 }
 
@@ -62,25 +62,25 @@ func clientsGiveUp() *Scenario {
 			"what a client gave up happened", "what a client gave up never happened",
 			"a job was CANCELLED", "a job was COMPLETED",
 		},
-		Body: atOnce(1500*time.Millisecond, "status", "submit", "status", "cancel"),
+		Body: repeatOperations(1500*time.Millisecond, "status", "submit", "status", "cancel"),
 	}
 }
 
-// atOnce returns a body in which every client repeatedly does one of the operations on one of two jobs, whose load
-// takes the given time.
-func atOnce(load time.Duration, operations ...string) func(*Stage) {
+// repeatOperations returns a body in which every client repeatedly does one of the operations on one of two jobs, whose
+// load takes the given time.
+func repeatOperations(load time.Duration, operations ...string) func(*Stage) {
 	return func(s *Stage) {
 		jobs := map[string]string{} // by key
 		for i := range s.Shape.Clients {
 			s.Client(i, func(env core.Env, c *client.Client) {
 				for n := range 10 {
-					label := topo.Client(i) + " operation " + number(n)
+					label := topo.Client(i) + " operation " + oneBased(n)
 					spec := s.job(check.Draw(s.Run, label+" on", "j-1", "j-2"), 20, load)
 					s.operate(env, c, jobs, spec, check.Draw(s.Run, label, operations...))
 					s.sleep(env, check.Draw(s.Run, label+" waits", 200*time.Millisecond, 0, 0,
 						20*time.Millisecond, 2*time.Second))
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		}
 	}

@@ -31,7 +31,7 @@ func briefWithoutGate(s Shape) Shape {
 	}
 	s.Worker = func(s *Stage, c *worker.Config) {
 		shortWorkerTimeouts(s, c)
-		patientWorker(s, c)
+		longWorkerRetention(s, c)
 	}
 	return s
 }
@@ -42,7 +42,7 @@ func managersWithoutAGate() *Scenario {
 		Line: "the gate is away until load has stopped and workers would count as lost: " +
 			"their managers know that they are alive, and everything that they measured counts",
 		Shape: briefWithoutGate(onSlowDisk(Shape{
-			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
+			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention,
 		})),
 		Invariants: []string{
 			// Reference compares the outcome with a reference model of the load tester.
@@ -61,15 +61,15 @@ func measuredWithoutControl(interrupt func(s *Stage, env core.Env, away time.Dur
 	return func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {
 			session := s.mustSubmit(env, c, s.job("j", 20, 25*time.Second))
-			s.audit.Model.ExpectMeasured(session.Job())
+			s.audit.Model.ExpectAllCounted(session.Job())
 			s.awaitLoad(env, c, session.Job())
 			s.sleep(env, time.Second)
-			s.disturb(env, func() {
+			s.runFaults(env, func() {
 				interrupt(s, env, check.Draw(s.Run, "no gate answers for", 8*time.Second, 2*time.Second, 5*time.Second,
 					12*time.Second))
 			})
-			s.await(env, session, longEnough)
-			s.waitForRemoval(env)
+			s.await(env, session, maxJobWait)
+			s.waitForJobCleanup(env)
 		})
 	}
 }
@@ -80,7 +80,7 @@ func jobEndsWithAFullDisk() *Scenario {
 		Line: "the gate cannot write from the middle of a job until after its deadline: " +
 			"that time does not count, and the job completes with everything that was measured",
 		Shape: onSlowDisk(Shape{
-			Datacenters: 2, Workers: 1, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
+			Datacenters: 2, Workers: 1, Clients: 1, Cores: 2, Gate: longRetention, Worker: longWorkerRetention,
 		}),
 		Invariants: []string{invariant.Liveness, invariant.Reference, invariant.Conservation, invariant.TerminalState},
 		Sometimes:  []string{"a job was COMPLETED"},
@@ -90,14 +90,14 @@ func jobEndsWithAFullDisk() *Scenario {
 				spec.Deadline = 10 * time.Second
 				session := s.mustSubmit(env, c, spec)
 				s.audit.ExpectCompleted(session.Job())
-				s.audit.Model.ExpectMeasured(session.Job())
+				s.audit.Model.ExpectAllCounted(session.Job())
 				s.awaitLoad(env, c, session.Job())
-				s.disturb(env, func() {
+				s.runFaults(env, func() {
 					s.failLedger(env, check.Draw(s.Run, "the disk is full for", 12*time.Second, 4*time.Second,
 						15*time.Second))
 				})
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
+				s.await(env, session, maxJobWait)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

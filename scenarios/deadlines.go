@@ -44,8 +44,8 @@ func deadlineExtended() *Scenario {
 				s.audit.ExpectCompleted(session.Job())
 				s.awaitLoad(env, c, session.Job()) // only this load may delay the second job, not a late registration
 				s.mustComplete(env, c, []protocol.JobSpec{second})
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
+				s.await(env, session, maxJobWait)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -73,7 +73,7 @@ func deadlinePasses() *Scenario {
 				spec.Extensions = check.Draw(s.Run, "extensions", uint32(0), 2)
 				spec.Extension = 2 * time.Second
 				s.runTogether(env, c, []protocol.JobSpec{spec, s.job("j-2", 20, time.Second)})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -94,7 +94,7 @@ func workflowStuck() *Scenario {
 		Sometimes: []string{"a workflow was stuck", "a workflow was SKIPPED", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				stuck := s.chain("stuck", 2)
+				stuck := s.chainJob("stuck", 2)
 				stuck.Workflows[0].Engine = check.Draw(s.Run, "engine", "scripted", "hangs")
 				stuck.Workflows[0].Plan.Duration = 12 * time.Second
 				// Stuck is how long a workflow may make no progress before it is given up.
@@ -106,8 +106,8 @@ func workflowStuck() *Scenario {
 				session := s.mustSubmit(env, c, stuck)
 				s.audit.ExpectEndWithin(session.Job(), 20*time.Second)
 				s.mustComplete(env, c, []protocol.JobSpec{rare})
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
+				s.await(env, session, maxJobWait)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -137,11 +137,11 @@ func stuckLoadStops() *Scenario {
 				spec := s.job("j", 4, 14*time.Second)
 				spec.Workflows, spec.Stuck = append(spec.Workflows, spec.Workflows[0]), 2*time.Second
 				spec.Workflows[0].Engine, spec.Workflows[1].Name = "hangs", "other"
-				s.await(env, s.mustSubmit(env, c, spec), longEnough)
+				s.await(env, s.mustSubmit(env, c, spec), maxJobWait)
 				if givenUpAt > 0 && (stoppedAt == 0 || stoppedAt > givenUpAt+5*time.Second) {
 					s.Run.Errorf("the workflow was given up at %v, and stopped at %v", givenUpAt, stoppedAt)
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -166,7 +166,7 @@ func pausedIsNotStuck() *Scenario {
 				if _, err := s.audit.Model.Change(env.Context(), c, pause); err != nil {
 					s.Run.Errorf("the pause is not confirmed: %v", err)
 				}
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 			})
 		},
 	}

@@ -19,8 +19,8 @@ func dependencies() []*Scenario {
 	return []*Scenario{dependentWorkflows(), dependentLacksDatacenter()}
 }
 
-// chain returns a job of n workflows, each of which waits for its predecessor and uses the values that it provided.
-func (s *Stage) chain(name string, n int) protocol.JobSpec {
+// chainJob returns a job of n workflows, each of which waits for its predecessor and uses the values that it provided.
+func (s *Stage) chainJob(name string, n int) protocol.JobSpec {
 	spec := s.job(name, 30, time.Second)
 	first := spec.Workflows[0]
 	first.Name, first.Cores = "wf-1", 1
@@ -28,17 +28,17 @@ func (s *Stage) chain(name string, n int) protocol.JobSpec {
 	spec.Workflows = []protocol.WorkflowSpec{first}
 	for i := 1; i < n; i++ {
 		w := first
-		w.Name, w.After = "wf-"+number(i), []string{"wf-" + number(i-1)}
-		w.Target.URL = first.Target.URL + "${wf-" + number(i-1) + ".token}"
+		w.Name, w.After = "wf-"+oneBased(i), []string{"wf-" + oneBased(i-1)}
+		w.Target.URL = first.Target.URL + "${wf-" + oneBased(i-1) + ".token}"
 		spec.Workflows = append(spec.Workflows, w)
 	}
 	spec.Deadline = time.Duration(n)*time.Second + 20*time.Second
 	return spec
 }
 
-// diamond returns a job of four workflows: two wait for the first, and the last for both.
-func (s *Stage) diamond(name string) protocol.JobSpec {
-	spec := s.chain(name, 2)
+// diamondJob returns a job of four workflows: two wait for the first, and the last for both.
+func (s *Stage) diamondJob(name string) protocol.JobSpec {
+	spec := s.chainJob(name, 2)
 	third := spec.Workflows[1]
 	third.Name = "wf-3"
 	last := spec.Workflows[0]
@@ -62,9 +62,9 @@ func dependentWorkflows() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					s.runTogether(env, c, []protocol.JobSpec{
-						s.chain("chain-"+number(i), 3), s.diamond("diamond-" + number(i)),
+						s.chainJob("chain-"+oneBased(i), 3), s.diamondJob("diamond-" + oneBased(i)),
 					})
-					s.waitForRemoval(env)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -91,11 +91,11 @@ func dependentLacksDatacenter() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 3 {
-					spec := s.chain("j-"+number(n), 2)
+					spec := s.chainJob("j-"+oneBased(n), 2)
 					spec.ResultWait = 2 * time.Second
 					s.runTogether(env, c, []protocol.JobSpec{spec})
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

@@ -162,7 +162,7 @@ func Document(all []*Scenario, mutants func(id string) []string) string {
 		}
 	}
 	b.WriteString(checksOfRuns)
-	for _, d := range slices.Concat(invariant.Definitions(), invariant.OfTheGate()) {
+	for _, d := range slices.Concat(invariant.Definitions(), invariant.GateDefinitions()) {
 		if d.Applies != "" {
 			d.Rule += " It applies " + d.Applies + "."
 		}

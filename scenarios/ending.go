@@ -16,8 +16,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// settled is the key of a failure in which the cluster does not return to the state that it would have without faults.
-const settled = "settled"
+// keySettled is the key of a failure in which the cluster does not return to the state that it would have without
+// faults.
+const keySettled = "settled"
 
 // endBySettling adds the last phase to a simulated run. After the scenario's workload, the faults stop, the cluster
 // must settle (finish its recovery and all pending work), and a probe job must complete. All invariants stay on.
@@ -75,8 +76,8 @@ func (s *Stage) settle(env core.Env, cluster *settle.Cluster) {
 		if pending == "" {
 			return
 		}
-		if s.World.Now() > began+longEnough {
-			s.Run.Unreachable(settled, "%v after the end of the faults, %s", longEnough, pending)
+		if s.World.Now() > began+maxJobWait {
+			s.Run.Unreachable(keySettled, "%v after the end of the faults, %s", maxJobWait, pending)
 			return
 		}
 	}
@@ -108,20 +109,20 @@ func (s *Stage) probe(env core.Env) {
 		session, err = s.submit(env, c, spec)
 	}
 	if err != nil {
-		s.Run.Unreachable(settled, "the probe job is refused: %v", err)
+		s.Run.Unreachable(keySettled, "the probe job is refused: %v", err)
 		return
 	}
-	result, _ := s.await(env, session, longEnough)
+	result, _ := s.await(env, session, maxJobWait)
 	if result.State != protocol.JobCompleted || len(result.Lost) > 0 {
-		s.Run.Unreachable(asNew, "job %s began after all faults, and is %v with %d lost attempts: %s", session.Job(),
+		s.Run.Unreachable(keyAsNew, "job %s began after all faults, and is %v with %d lost attempts: %s", session.Job(),
 			result.State, len(result.Lost), result.Message)
 	}
 	s.sleep(env, time.Second/2) // lets the session's callbacks run
 }
 
-// untilSettling wraps a manager's Config.ExtraFill, the fill of an external resource that adds to backpressure, so that
-// it returns 0 once the faults have ended.
-func (s *Stage) untilSettling(fill func() float64) func() float64 {
+// zeroAfterFaults wraps a manager's Config.ExtraFill, the fill of an external resource that adds to backpressure, so
+// that it returns 0 once the faults have ended.
+func (s *Stage) zeroAfterFaults(fill func() float64) func() float64 {
 	if fill == nil {
 		return nil
 	}

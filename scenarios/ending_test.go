@@ -55,7 +55,7 @@ func TestExpectationsAreCheckedWithEveryKindOfGate(t *testing.T) {
 }
 
 func TestAClusterThatDoesNotSettleSaysWhy(t *testing.T) {
-	mustFail(t, settled, "w-a1 has ended", func(s *Stage, env core.Env, _ *client.Client, _ string) {
+	mustFail(t, keySettled, "w-a1 has ended", func(s *Stage, env core.Env, _ *client.Client, _ string) {
 		s.sleep(env, 10*time.Second)
 		s.Shape.Worker = func(_ *Stage, c *worker.Config) { c.Heartbeat = -1 } // The worker cannot restart.
 		s.World.Node(topo.Worker(0, 0)).Crash()
@@ -63,7 +63,7 @@ func TestAClusterThatDoesNotSettleSaysWhy(t *testing.T) {
 }
 
 func TestTheProbeJobMustComplete(t *testing.T) {
-	mustFail(t, asNew, "is FAILED", func(s *Stage, env core.Env, _ *client.Client, _ string) {
+	mustFail(t, keyAsNew, "is FAILED", func(s *Stage, env core.Env, _ *client.Client, _ string) {
 		s.sleep(env, 10*time.Second)
 		s.cluster.Engines[0].Script.BreakAt = 1
 		s.World.Node(topo.Worker(0, 0)).Crash()

@@ -27,7 +27,7 @@ func (s *Stage) inSmallWindows(name string, duration time.Duration) protocol.Job
 	spec := s.job(name, 40, duration)
 	spec.Windows = smallWindows()
 	// sized picks the second value in a reduced run, which most runs are.
-	spec.Windows.Size = sized(s, spec.Windows.Size, 125*time.Millisecond)
+	spec.Windows.Size = fullOrReduced(s, spec.Windows.Size, 125*time.Millisecond)
 	return spec
 }
 
@@ -64,8 +64,8 @@ func nameTakenWhileCutOff() *Scenario {
 				s.Host.Boot("w-other", func(env core.Env) {
 					s.cluster.RunWorker(env, 0, "w-other", topo.Worker(0, 0))
 				})
-				s.await(env, session, longEnough)
-				s.waitForRest(env, 3*time.Second+removalWait) // until all nodes have removed the job
+				s.await(env, session, maxJobWait)
+				s.waitUntilIdle(env, 3*time.Second+removalWait) // until all nodes have removed the job
 			})
 		},
 	}

@@ -32,11 +32,11 @@ func inParallel() *Scenario {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					var specs []protocol.JobSpec
-					for n := range sized(s, 2, 1) {
-						specs = append(specs, s.parallel("j-"+number(i)+"-"+number(n)))
+					for n := range fullOrReduced(s, 2, 1) {
+						specs = append(specs, s.parallel("j-"+oneBased(i)+"-"+oneBased(n)))
 					}
 					s.runTogether(env, c, specs)
-					s.waitForRemoval(env)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -46,12 +46,12 @@ func inParallel() *Scenario {
 // parallel returns a job of five concurrent workflows, and a sixth workflow that starts after the shortest of them and
 // needs its own cores.
 func (s *Stage) parallel(name string) protocol.JobSpec {
-	spec := s.chain(name, 2)
+	spec := s.chainJob(name, 2)
 	first, second := &spec.Workflows[0], &spec.Workflows[1]
 	second.Cores = check.Draw(s.Run, name+" cores of the second", uint32(4), 1, 2)
 	for i := range 4 {
 		w := *first
-		w.Name, w.Plan.Duration = "long-"+number(i), 3*time.Second
+		w.Name, w.Plan.Duration = "long-"+oneBased(i), 3*time.Second
 		spec.Workflows = append(spec.Workflows, w)
 	}
 	return spec

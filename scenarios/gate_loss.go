@@ -58,7 +58,7 @@ func gateBackInTheLastMoment() *Scenario {
 				for n := range 2 {
 					s.sleep(env, time.Second)
 					s.World.Node(topo.Gate).Pause()
-					s.sleep(env, gateTimeout+check.Draw(s.Run, "outage "+number(n)+" is longer by", 0,
+					s.sleep(env, gateTimeout+check.Draw(s.Run, "outage "+oneBased(n)+" is longer by", 0,
 						-200*time.Millisecond, 100*time.Millisecond, 200*time.Millisecond, 300*time.Millisecond,
 						400*time.Millisecond, 600*time.Millisecond, 2*time.Second))
 					s.World.Node(topo.Gate).Resume()
@@ -68,8 +68,8 @@ func gateBackInTheLastMoment() *Scenario {
 				whole := s.job("whole", 20, 2*time.Second)
 				whole.Workflows[0].Cores = 1
 				s.mustComplete(env, c, []protocol.JobSpec{whole})
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
+				s.await(env, session, maxJobWait)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

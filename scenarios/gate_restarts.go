@@ -53,19 +53,19 @@ func allComplete(specs func(s *Stage) []protocol.JobSpec) func(*Stage) {
 			for _, session := range sessions {
 				s.awaitCompleted(env, session)
 			}
-			s.waitForRemoval(env)
+			s.waitForJobCleanup(env)
 		})
 	}
 }
 
-// patientWorker makes a worker keep unacknowledged entries for longer than an outage of the gate lasts.
-func patientWorker(_ *Stage, c *worker.Config) { c.Retention = 20 * time.Second }
+// longWorkerRetention makes a worker keep unacknowledged entries for longer than an outage of the gate lasts.
+func longWorkerRetention(_ *Stage, c *worker.Config) { c.Retention = 20 * time.Second }
 
-// patientManager makes a manager keep an ended job for as long as a patientWorker keeps its entries.
+// patientManager makes a manager keep an ended job for as long as a longWorkerRetention keeps its entries.
 func patientManager(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second }
 
-// longMemory makes a gate keep ended jobs and their idempotency keys until all clients have reconnected.
-func longMemory(c *gate.Config) { c.Retention, c.KeyMemory = 20*time.Second, 20*time.Second }
+// longRetention makes a gate keep ended jobs and their idempotency keys until all clients have reconnected.
+func longRetention(c *gate.Config) { c.Retention, c.KeyMemory = 20*time.Second, 20*time.Second }
 
 func gateRestartsInMidRun() *Scenario {
 	return &Scenario{
@@ -73,17 +73,17 @@ func gateRestartsInMidRun() *Scenario {
 		Line: "a gate with a ledger crashes while a job runs, and starts again: " +
 			"the job ends as if nothing had happened, and every request counts once",
 		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Worker: patientWorker,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Worker: longWorkerRetention,
 			Disk: &memory.Faults{Latency: 20 * time.Millisecond},
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 12 * time.Second,
-		Aim:        onlyGate(3),
-		needs:      fineWindows, // windows keep their usual length, which other scenarios extend to save time
-		Invariants: []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
-		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
+		Aim:          onlyGate(3),
+		needsDetails: fineWindows, // windows keep their usual length, which other scenarios extend to save time
+		Invariants:   []string{invariant.Conservation, invariant.Once, invariant.ClientOrder, invariant.Liveness},
+		Sometimes:    []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
-			return []protocol.JobSpec{s.narrowJob("j", 30, 10*time.Second)}
+			return []protocol.JobSpec{s.oneCoreJob("j", 30, 10*time.Second)}
 		}),
 	}
 }
@@ -94,7 +94,7 @@ func gateRestartsWithAQueue() *Scenario {
 		Line: "a gate crashes while jobs wait for cores and for a target, and others are being started: " +
 			"all of them run, one after another",
 		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention, Worker: longWorkerRetention,
 			Disk: &memory.Faults{Latency: 20 * time.Millisecond},
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
@@ -104,7 +104,7 @@ func gateRestartsWithAQueue() *Scenario {
 		Sometimes:  []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) (specs []protocol.JobSpec) {
 			for n := range 4 {
-				spec := s.job("queued "+number(n), 20, 2*time.Second)
+				spec := s.job("queued "+oneBased(n), 20, 2*time.Second)
 				spec.Deadline, spec.Priority = time.Minute, uint32(n%2)
 				spec.Workflows[0].Cores = uint32(4 - n%2)
 				spec.ShareTarget = n > 1
@@ -121,7 +121,7 @@ func gateRestartsDuringCancel() *Scenario {
 		Line: "a gate crashes around the cancellation of a job: " +
 			"if the client was told that it is accepted, the job ends CANCELLED, and its load stops",
 		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention,
 			Disk: &memory.Faults{Latency: 200 * time.Millisecond},
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
@@ -136,7 +136,7 @@ func gateRestartsDuringCancel() *Scenario {
 // cancelled is the body of a scenario that runs a job, and cancels it at a drawn moment.
 func cancelled(s *Stage) {
 	s.Client(0, func(env core.Env, c *client.Client) {
-		session, err := s.submit(env, c, s.narrowJob("j", 30, 20*time.Second))
+		session, err := s.submit(env, c, s.oneCoreJob("j", 30, 20*time.Second))
 		if err != nil {
 			return
 		}
@@ -145,7 +145,7 @@ func cancelled(s *Stage) {
 		if _, err := s.audit.Cancel(env, c, session.Job(), "enough"); err != nil {
 			env.Log().Info("not cancelled", "error", err)
 		}
-		s.await(env, session, longEnough)
+		s.await(env, session, maxJobWait)
 	})
 }
 
@@ -155,7 +155,7 @@ func gateWithABadDisk() *Scenario {
 		Line: "a gate's disk is slow, sometimes full, and reports failures of writes that did take effect, " +
 			"and the gate crashes: jobs take longer, and nothing that was promised is lost",
 		Shape: Shape{
-			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
+			Datacenters: 1, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention,
 			Disk: &memory.Faults{Latency: 300 * time.Millisecond, Failed: 50, Unacknowledged: 50, Full: 50},
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
@@ -173,7 +173,7 @@ func cancelWithAFullDisk() *Scenario {
 		Line: "a job is cancelled while its gate's disk is often full, and gate and managers crash: " +
 			"the load stops at once, and the job ends CANCELLED if its client was told so",
 		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention,
 			Disk: &memory.Faults{Latency: 50 * time.Millisecond, Full: 400},
 		},
 		Faults:     []sim.FaultKind{sim.FaultCrash},
@@ -183,7 +183,7 @@ func cancelWithAFullDisk() *Scenario {
 			f.Intensity = 4
 			f.NoSwarm = false // only in a run without crashes must the load stop at once
 		},
-		needs: fullPace, // the usual windows, rates and heartbeats, which other scenarios slow down to save time
+		needsDetails: fullPace, // the usual windows, rates and heartbeats, which other scenarios slow down to save time
 		Invariants: []string{
 			invariant.OneOutcome, invariant.TerminalState, invariant.Conservation, invariant.JobRegistry,
 		},
@@ -207,7 +207,7 @@ func gateAwayAtTheDeadline() *Scenario {
 		Line: "a gate is down when the deadline of its job passes, and the load has ended by then: " +
 			"the job completes with every request",
 		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention, Worker: longWorkerRetention,
 			Manager: patientManager,
 			Disk:    &memory.Faults{Latency: 20 * time.Millisecond},
 		},
@@ -227,10 +227,10 @@ func gateAwayAtTheDeadline() *Scenario {
 				s.sleep(env, check.Draw(s.Run, "it is down for", 8*time.Second, 5*time.Second, 12*time.Second))
 				gate.Restart()
 				s.audit.Disturbed = s.World.Now() // the invariants learn until when a node was down
-				if result, ok := s.await(env, session, longEnough); ok && result.State != protocol.JobCompleted {
+				if result, ok := s.await(env, session, maxJobWait); ok && result.State != protocol.JobCompleted {
 					s.Run.Errorf("the job is %v, must be COMPLETED: %s", result.State, result.Message)
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

@@ -43,7 +43,7 @@ func generatedCalls() *Scenario {
 	return &Scenario{
 		// InWorld: the scenario runs only in a simulated World. Usual: its runs seldom take rare branches.
 		ID: "generated-calls", InWorld: true, Usual: true, splitsAdoptions: true,
-		realistic: true,
+		needsRealisticNetwork: true,
 		Line: "any blocking call meets a stop, a cancellation or a timeout, and any message, also of the ledger, is " +
 			"lost, late or duplicated: the cluster settles where it would be without faults",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 2, Cores: 1},
@@ -81,12 +81,12 @@ func drawCallsDeployment(s *Stage) {
 	shape := &s.Shape
 	shape.Datacenters = 1
 	stopWithin := check.Draw(s.Run, "nodes stop within", 0, 0, 2*time.Second)
-	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) {
+	shape.Gate = chainGate(shape.Gate, func(c *gate.Config) {
 		c.StopWithin, c.Results = stopWithin, generate.Results{}
 		c.Lease = check.Draw(s.Run, "the lease lasts", time.Second, 2*time.Second)
 	})
-	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.StopWithin = stopWithin })
-	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = stopWithin })
+	shape.Manager = chainChanges(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.StopWithin = stopWithin })
+	shape.Worker = chainWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = stopWithin })
 	patient := shape.Client
 	shape.Client = func(c *client.Config) {
 		patient(c)
@@ -112,7 +112,7 @@ func (r *callsRun) startFaults() {
 		if !r.hits(&r.messages, kind, kind) {
 			return sim.NextRule()
 		}
-		verdict, fate := r.hinder(kind+" is delayed by", nil), isDelayed
+		verdict, fate := r.dropOrDelay(kind+" is delayed by", nil), isDelayed
 		if r.delayed == 0 {
 			fate = isLost
 		}
@@ -134,7 +134,7 @@ func (r *callsRun) startFaults() {
 // hits reports whether the next fault of the candidates c is injected at a target. label names the target in failure
 // files.
 func (r *callsRun) hits(c *candidates, target, label string) bool {
-	faults := 1 + r.number + r.callFaults
+	faults := 1 + r.nextFault + r.callFaults
 	if r.audit.Settling || c.seenBy[target] == faults {
 		return false
 	}
@@ -191,20 +191,20 @@ func (d director) Aim(site *intercept.Site) (stalls bool) {
 	}
 	const stop, timeout, both = "a stop", "a timeout", "a stop while it stalls"
 	fault := check.Draw(d.Run, site.Function+" meets", stop, both, both, timeout, timeout)
-	d.mayLose, d.callFaults = true, d.callFaults+1
+	d.mayLoseWorker, d.callFaults = true, d.callFaults+1
 	if fault != stop {
 		var links []sim.Link
 		for _, other := range d.World.Nodes() {
 			links = append(links, sim.Link{From: other.Name(), To: d.node})
 		}
-		d.holdFor(stall, d.begin(""), links...)
+		d.holdFor(stall, d.beginFault(""), links...)
 	}
 	if fault != timeout {
 		down := time.Duration(0)
 		if d.node == topo.Client(1) {
-			down = forGood
+			down = neverHealed
 		}
-		d.restart(d.node, true, down, d.begin("")) // true: the node shuts down instead of crashing
+		d.restart(d.node, true, down, d.beginFault("")) // true: the node shuts down instead of crashing
 	}
 	return fault != stop
 }
@@ -255,7 +255,7 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	for len(r.running) == 0 && r.World.Now() < 5*time.Second && env.Context().Err() == nil {
 		r.sleep(env, 100*time.Millisecond)
 	}
-	defer r.begin("")()
+	defer r.beginFault("")()
 	ctx, model := env.Context(), r.audit.Model
 	spec := r.spec("visit", 2*shortJob, 1)
 	spec.Deadline, spec.Extensions, spec.Extension = shortJob, protocol.MaxExtensions, time.Minute
@@ -269,7 +269,7 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	_, _ = session.Subscribe("slow", client.Callbacks{Status: dawdle})
 	_, _ = r.audit.Status(env, c, job)
 	_, _ = model.List(ctx, c, 0)
-	_, _ = model.Kept(ctx, c, "", 0)
+	_, _ = model.ListResults(ctx, c, "", 0)
 	_, _ = model.KeptFile(ctx, c, "k1")
 	r.sleep(env, shortJob)
 	_, _ = model.Change(ctx, c, protocol.Change{Job: job, Workflow: "wf", Rate: load.PerSecond(5)})

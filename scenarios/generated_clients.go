@@ -21,25 +21,25 @@ import (
 
 // generatedRun is what the clients of a generated scenario share.
 type generatedRun struct {
-	jobs    *generate.Jobs
-	policy  *generate.Policy // the gate's access policy; nil if it has none
-	actions []action         // the actions from which clients draw
-	known   []knownJob
-	clients []*generatedClient
-	// narrow restricts the features of the generated jobs; it may be nil.
-	narrow func(*generate.Jobs)
-	// counts are the possible numbers of jobs that a client submits, and idle is how long it waits before its first
+	jobs      *generate.Jobs
+	policy    *generate.Policy // the gate's access policy; nil if it has none
+	actions   []action         // the actions from which clients draw
+	knownJobs []knownJob
+	clients   []*generatedClient
+	// restrictJobs restricts the features of the generated jobs; it may be nil.
+	restrictJobs func(*generate.Jobs)
+	// jobCounts are the possible numbers of jobs that a client submits, and idle is how long it waits before its first
 	// job.
-	counts []int
-	idle   time.Duration
+	jobCounts   []int
+	submitDelay time.Duration
 	// overloads is the number of active faults that make the managers reject entries.
 	overloads int
 	// moments are additional kinds of facts that may trigger aimed faults, which are timed to hit a chosen event.
 	moments []moment
 	// aimsAtMessages makes messages trigger the aimed faults, instead of facts.
 	aimsAtMessages bool
-	// pause is added to each wait between the actions of a client.
-	pause time.Duration
+	// extraPause is added to each wait between the actions of a client.
+	extraPause time.Duration
 	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.
 	slowReaders bool
 	// slowBegin is how long a client takes to add its subscriptions to a new session.
@@ -52,8 +52,8 @@ type generatedRun struct {
 	faults func(env core.Env)
 	// hasDatacenter is set once a manager leads. Until then, the gate refuses a job for all datacenters.
 	hasDatacenter bool
-	// acting counts the actions of actNow, and the bursts of faults, that have not ended.
-	acting int
+	// activeActions counts the actions of actNow, and the bursts of faults, that have not ended.
+	activeActions int
 }
 
 // knownJob is a job that some client has submitted.
@@ -92,8 +92,8 @@ type generatedClient struct {
 
 // play submits a few jobs, one after another or together, acts on them while they run, and waits for all.
 func (a *generatedClient) play() {
-	if a.idle > 0 {
-		a.sleep(a.env, a.idle)
+	if a.submitDelay > 0 {
+		a.sleep(a.env, a.submitDelay)
 	}
 	for tries := 0; !a.hasDatacenter && tries < 20; tries++ { // A manager that boots before the gate registers late.
 		a.sleep(a.env, 100*time.Millisecond)
@@ -105,15 +105,15 @@ func (a *generatedClient) play() {
 			return nil
 		})
 	}
-	for n := range check.Draw(a.Run, "jobs of "+topo.Client(a.index), a.counts...) {
-		spec := a.jobs.Job("j-" + number(a.index) + "-" + number(n))
+	for n := range check.Draw(a.Run, "jobs of "+topo.Client(a.index), a.jobCounts...) {
+		spec := a.jobs.Job("j-" + oneBased(a.index) + "-" + oneBased(n))
 		job, err := a.audit.Register(a.env, a.client, spec)
 		if err != nil {
 			a.reachRefusal(err)
 			continue
 		}
 		known := knownJob{job.Job, spec, a.index}
-		a.known = append(a.known, known)
+		a.knownJobs = append(a.knownJobs, known)
 		if a.unattended && check.Draw(a.Run, spec.Name+" is left alone", false, true) {
 			users.Go("absent/"+job.Job, func(context.Context) error { return a.leaveAlone(known) })
 			continue
@@ -134,7 +134,7 @@ func (a *generatedClient) play() {
 		})
 		a.followed[job.Job] = true
 		users.Go("user/"+job.Job, func(context.Context) error { return a.use(known, session, reader) })
-		if len(a.counts) > 1 { // otherwise the jobs follow without a pause, so that they compete
+		if len(a.jobCounts) > 1 { // otherwise the jobs follow without a pause, so that they compete
 			a.sleep(a.env, check.Draw(a.Run, spec.Name+" is followed by a pause of", 0, 0, time.Second, 3*time.Second))
 		}
 	}
@@ -142,8 +142,8 @@ func (a *generatedClient) play() {
 	if a.audit.Ran(lateWorkerName) {
 		a.Run.Reached("a late worker ran load")
 	}
-	a.waitForRemoval(a.env)
-	for a.World.Now() < a.audit.Disturbed || a.acting > 0 { // Returning would cut a fault or an action short.
+	a.waitForJobCleanup(a.env)
+	for a.World.Now() < a.audit.Disturbed || a.activeActions > 0 { // Returning would cut a fault or an action short.
 		a.sleep(a.env, time.Second)
 	}
 }
@@ -162,16 +162,16 @@ func (a *generatedClient) reachRefusal(err error) {
 
 // actNow makes the client that has submitted the last job take one of the given actions on that job.
 func (g *generatedRun) actNow(label string, actions ...action) {
-	if len(g.known) == 0 {
+	if len(g.knownJobs) == 0 {
 		return
 	}
-	job := g.known[len(g.known)-1]
+	job := g.knownJobs[len(g.knownJobs)-1]
 	a := g.clients[slices.IndexFunc(g.clients, func(a *generatedClient) bool { return a.index == job.owner })]
 	what := check.Draw(a.Run, label+" is", actions...)
-	g.acting++
+	g.activeActions++
 	a.Host.Workload(topo.Client(a.index), label, func(core.Env) {
 		a.act(what, job, label)
-		g.acting--
+		g.activeActions--
 	})
 }
 
@@ -186,10 +186,10 @@ func (s *Stage) submitDuringFailovers() {
 		default:
 			return
 		}
-		if len(g.known) == 0 || late == maxLateJobs {
+		if len(g.knownJobs) == 0 || late == maxLateJobs {
 			return
 		}
-		a, name := g.clients[0], "late-"+number(late)
+		a, name := g.clients[0], "late-"+oneBased(late)
 		late++
 		s.World.After(0, "submit", func() {
 			s.Host.Workload(topo.Client(a.index), name, func(env core.Env) {
@@ -218,16 +218,16 @@ func (a *generatedClient) leaveAlone(job knownJob) error {
 func (a *generatedClient) use(own knownJob, session *client.Session, reader *slowReader) error {
 	const ms = time.Millisecond
 	for n := 0; n < 8 && !a.audit.Ended(own.id) && a.env.Context().Err() == nil; n++ {
-		label := own.spec.Name + " action " + number(n)
-		a.sleep(a.env, check.Draw(a.Run, label+" after", 700*ms, 0, 200*ms, 1300*ms)+a.pause)
+		label := own.spec.Name + " action " + oneBased(n)
+		a.sleep(a.env, check.Draw(a.Run, label+" after", 700*ms, 0, 200*ms, 1300*ms)+a.extraPause)
 		job := own
-		if len(a.known) > 1 && check.Draw(a.Run, label+" is about another job", false, false, true) {
-			job = a.known[a.env.Rand().IntN(len(a.known))]
+		if len(a.knownJobs) > 1 && check.Draw(a.Run, label+" is about another job", false, false, true) {
+			job = a.knownJobs[a.env.Rand().IntN(len(a.knownJobs))]
 		}
 		a.act(check.Draw(a.Run, label, a.actions...), job, label)
 		a.audit.Model.CheckSoFar(session)
 	}
-	a.await(a.env, session, longEnough)
+	a.await(a.env, session, maxJobWait)
 	if reader != nil {
 		session.Close()
 		reader.check()
@@ -273,7 +273,7 @@ func (a *generatedClient) act(what action, job knownJob, label string) {
 			_, err = model.KeptFile(ctx, a.client, file)
 			break
 		}
-		_, err = model.Kept(ctx, a.client, check.Draw(a.Run, label+" of", "", "daily"),
+		_, err = model.ListResults(ctx, a.client, check.Draw(a.Run, label+" of", "", "daily"),
 			check.Draw(a.Run, label+" lists", uint32(0), 1, 2))
 	}
 	a.reachRefusal(err)

@@ -36,7 +36,7 @@ func generatedTightDeadlines() *Scenario {
 			g := s.generate(check.Draw(s.Run, "gates", oneGate, oneGate, gateWithDisk))
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Cores = 2, 1, 1
 			s.Shape.Clients = min(s.Shape.Clients, 2)
-			g.narrow, g.counts, g.pause = (*generate.Jobs).CompeteForCores, []int{2}, time.Second
+			g.restrictJobs, g.jobCounts, g.extraPause = (*generate.Jobs).CompeteForCores, []int{2}, time.Second
 			g.durations = []time.Duration{700 * ms, 300 * ms, 500 * ms, 900 * ms}
 			// A margin is the time between the end of a job's load and its deadline.
 			g.margins = []time.Duration{400 * ms, 200 * ms, 300 * ms, 800 * ms}
@@ -77,7 +77,7 @@ func generatedSmallBuffers() *Scenario {
 		Vary: func(s *Stage) {
 			const second = time.Second
 			g := s.generateRecovering(gateWithDisk, 500*time.Millisecond, 20*second)
-			g.durations, g.pause, g.counts = []time.Duration{6 * second, 4 * second}, second/2, []int{1, 2}
+			g.durations, g.extraPause, g.jobCounts = []time.Duration{6 * second, 4 * second}, second/2, []int{1, 2}
 			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
 			s.shrinkBuffers()
 			s.audit.Model.MeasurePhases()
@@ -94,9 +94,9 @@ func generatedSmallBuffers() *Scenario {
 // shrinkBuffers gives the buffers of all roles the smallest sizes that are allowed.
 func (s *Stage) shrinkBuffers() {
 	shape := &s.Shape
-	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) { c.JobQueue, c.ReplayLog = 16, 16 })
-	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.RelayBuffer = 256 })
-	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.Buffer = 2 })
+	shape.Gate = chainGate(shape.Gate, func(c *gate.Config) { c.JobQueue, c.ReplayLog = 16, 16 })
+	shape.Manager = chainChanges(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.RelayBuffer = 256 })
+	shape.Worker = chainWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.Buffer = 2 })
 	generated := shape.Client
 	shape.Client = func(c *client.Config) {
 		generated(c)
@@ -113,11 +113,11 @@ func generatedFailovers() *Scenario {
 		Sometimes:  []string{model.Interrupted, "a restarted gate continued a job"},
 		Vary: func(s *Stage) {
 			const second = time.Second
-			g := s.generateRecovering(check.Draw(s.Run, "gates", gateWithDisk, threeOfThem), second, 20*second)
+			g := s.generateRecovering(check.Draw(s.Run, "gates", gateWithDisk, replicatedGates), second, 20*second)
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = max(s.Shape.Datacenters, 2), 1, 1
-			g.narrow, g.counts, g.pause = (*generate.Jobs).Compete, []int{1}, second
+			g.restrictJobs, g.jobCounts, g.extraPause = (*generate.Jobs).Compete, []int{1}, second
 			g.durations = []time.Duration{second}
-			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 6*second)
+			g.submitDelay = check.Draw(s.Run, "the cluster is idle for", 0, 6*second)
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind:  check.Draw(s.Run, label, gateRestart, gateRestart, stopGate, managerRestart),
@@ -139,11 +139,11 @@ func generatedLongOutages() *Scenario {
 		Sometimes:  []string{"the level rose to REJECT", "the level fell from REJECT", "a manager took over"},
 		Vary: func(s *Stage) {
 			const second = time.Second
-			gates := check.Draw(s.Run, "gates", oneGate, gateWithDisk, threeOfThem)
+			gates := check.Draw(s.Run, "gates", oneGate, gateWithDisk, replicatedGates)
 			g := s.generate(gates)
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = min(s.Shape.Datacenters, 2), 1, 1
 			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
-			g.narrow, g.counts, g.pause = (*generate.Jobs).MostlyComplete, []int{1}, second
+			g.restrictJobs, g.jobCounts, g.extraPause = (*generate.Jobs).MostlyComplete, []int{1}, second
 			g.durations = []time.Duration{6 * second}
 			s.Shape.Manager = func(s *Stage, dc int, c *manager.Config) {
 				c.ExtraFill = s.pressure("pressure on "+topo.Manager(dc), 6)
@@ -151,11 +151,11 @@ func generatedLongOutages() *Scenario {
 			// Moments are further kinds of facts at which a fault may be aimed.
 			g.moments = slices.Repeat([]moment{momentOf[fact.Level]("a level changes")}, 10)
 			kinds := []faultName{managerRestart, managerRestart, managerRestart, stopManager, workerRestart}
-			if gates == threeOfThem {
+			if gates == replicatedGates {
 				kinds = append(kinds, gateRestart)
 			}
 			s.aimFaults(func(label string) aimedFault {
-				return aimedFault{kind: check.Draw(s.Run, label, kinds...), lasts: forGood}
+				return aimedFault{kind: check.Draw(s.Run, label, kinds...), lasts: neverHealed}
 			}, 1, 2)
 		},
 	}

@@ -59,10 +59,10 @@ func drawDeployment(s *Stage, gates ...int) {
 		shape.Disk = &memory.Faults{Latency: 10 * time.Millisecond}
 	}
 	s.retryQuickly(500*time.Millisecond, 5*time.Second)
-	s.keepFor(longJob)
-	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) { c.Lease, c.CancelWait = 2*time.Second, time.Minute })
-	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.GateTimeout = quickGateTimeout })
-	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * time.Second })
+	s.setRetention(longJob)
+	shape.Gate = chainGate(shape.Gate, func(c *gate.Config) { c.Lease, c.CancelWait = 2*time.Second, time.Minute })
+	shape.Manager = chainChanges(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.GateTimeout = quickGateTimeout })
+	shape.Worker = chainWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * time.Second })
 	quick := shape.Client
 	shape.Client = func(c *client.Config) {
 		quick(c)
@@ -108,7 +108,7 @@ func (r *settlingRun) observe(o sim.Observation) {
 	case fact.Leads:
 		if f.Term == 0 && r.Shape.Standbys == 0 {
 			// Unreachable fails the run, and settled is the key of that failure.
-			r.Run.Unreachable(settled, "%s stands by, and no other manager is alive", o.Node)
+			r.Run.Unreachable(keySettled, "%s stands by, and no other manager is alive", o.Node)
 		}
 	case fact.LoadEnded:
 		delete(r.running, f.Stream)
@@ -117,7 +117,7 @@ func (r *settlingRun) observe(o sim.Observation) {
 
 // play is the client's script: it draws the faults, submits a job, and checks the recovery.
 func (r *settlingRun) play(env core.Env, c *client.Client) {
-	r.client, r.total = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
+	r.client, r.maxFaults = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
 	// Swarm draws a random subset of these kinds for the run.
 	kinds := check.Swarm(r.Run, "faults", gateRestart, managerRestart, managerRestart, stopManager, workerRestart,
 		stopWorker, isolateWorker, gateAway, ledgerFails, rejectAll, userCancels, userCancels, userChanges, userSubmits,
@@ -125,12 +125,12 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 	r.longDelays = []time.Duration{2 * time.Second, quickGateTimeout + time.Second}
 	r.draw = func(label string) aimedFault { return r.drawFault(label, append(slices.Clip(kinds), "")) }
 	if check.Draw(r.Run, "messages outlive their senders", false, false, false, false, true) {
-		r.outlive, r.draw = true, func(label string) aimedFault {
+		r.outlivesSender, r.draw = true, func(label string) aimedFault {
 			r.drawFault(label, []faultName{"", "", "", userChanges, userChanges, userCancels})
 			return aimedFault{kind: crashSender}
 		}
 	}
-	r.open(r.drawOpening()) // An opening is a scripted sequence of late or lost messages.
+	r.applyOpening(r.drawOpening()) // An opening is a scripted sequence of late or lost messages.
 	r.start(env, r.drawJob())
 	r.requirePromptRecovery(env)
 	if r.jobs[0].continues {
@@ -207,7 +207,7 @@ func (r *settlingRun) act(kind faultName) {
 			first.continues = false
 			_, _ = r.audit.Cancel(env, r.client, first.Job(), "enough")
 		case kind == userChanges:
-			change := protocol.Change{Job: first.Job(), Workflow: "wf", Rate: load.PerSecond(uint64(5 + r.number))}
+			change := protocol.Change{Job: first.Job(), Workflow: "wf", Rate: load.PerSecond(uint64(5 + r.nextFault))}
 			_, _ = r.audit.Model.Change(env.Context(), r.client, change)
 		case kind == userReturns:
 			first.Close()
@@ -232,19 +232,19 @@ func (r *settlingRun) requirePromptRecovery(env core.Env) {
 		}
 	}
 	if r.acting > 0 {
-		r.Run.Unreachable(settled, "a call of the client has no response")
+		r.Run.Unreachable(keySettled, "a call of the client has no response")
 	}
 	for _, j := range r.jobs {
 		// Books has all that the session has received, and Final is the job's result.
 		attempts, ended := r.attemptsOf(j.Job()), j.Books().Final != nil
 		switch {
 		case j.continues && (ended || attempts != r.Shape.Datacenters*int(r.Shape.Cores)):
-			r.Run.Unreachable(settled, "job %s has %d attempts in %d datacenters, and is %v", j.Job(), attempts,
+			r.Run.Unreachable(keySettled, "job %s has %d attempts in %d datacenters, and is %v", j.Job(), attempts,
 				r.Shape.Datacenters, j.Books().Status.State)
 		case !j.continues && attempts > 0:
-			r.Run.Unreachable(settled, "job %s still sends load", j.Job())
+			r.Run.Unreachable(keySettled, "job %s still sends load", j.Job())
 		case !j.continues && !ended:
-			r.Run.Unreachable(settled, "job %s has no result", j.Job())
+			r.Run.Unreachable(keySettled, "job %s has no result", j.Job())
 		}
 	}
 }

@@ -33,11 +33,11 @@ func generatedInterruptions() *Scenario {
 		},
 		Vary: func(s *Stage) {
 			const second = time.Second
-			gates := check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, threeOfThem)
+			gates := check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, replicatedGates)
 			g := s.generateRecovering(gates, 500*time.Millisecond, 20*second)
-			g.durations, g.pause = []time.Duration{2 * second, second, 4 * second, 9 * second}, second/2
-			g.idle = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // 32 s exceeds the timeouts
-			s.mayChangeTeam(g.idle + 600*time.Millisecond)
+			g.durations, g.extraPause = []time.Duration{2 * second, second, 4 * second, 9 * second}, second/2
+			g.submitDelay = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // 32 s exceeds the timeouts
+			s.mayChangeTeam(g.submitDelay + 600*time.Millisecond)
 			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 1)
 			g.aimsAtMessages = check.Draw(s.Run, "faults are aimed at messages", false, false, true)
 			s.aimFaults(func(label string) aimedFault {
@@ -66,9 +66,9 @@ func generatedRecovery() *Scenario {
 		Vary: func(s *Stage) {
 			const second, silence = time.Second, 3 * time.Second
 			g := s.generateRecovering(gateWithDisk, 300*time.Millisecond, silence)
-			g.durations, g.pause = []time.Duration{12 * second, 12 * second, 2 * second}, second
+			g.durations, g.extraPause = []time.Duration{12 * second, 12 * second, 2 * second}, second
 			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
-			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
+			s.Shape.Worker = chainWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
 			kinds := []faultName{workerRestart, stopWorker, isolateWorker}
 			s.aimFaults(func(label string) aimedFault {
 				f := aimedFault{kind: check.Draw(s.Run, label, kinds...)}
@@ -79,7 +79,7 @@ func generatedRecovery() *Scenario {
 				case isolateWorker:
 					f.lasts = check.Draw(s.Run, label+" lasts", 4*second, silence)
 				case stopWorker, workerRestart:
-					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, forGood, forGood)
+					f.lasts = check.Draw(s.Run, label+" lasts", 0, second, neverHealed, neverHealed)
 				default:
 					kinds = kinds[:4] // no second manager or gate crash, after which all workers might stop
 				}
@@ -101,14 +101,14 @@ func generatedSuccessors() *Scenario {
 		Vary: func(s *Stage) {
 			const second, silence = time.Second, 3 * time.Second
 			g := s.generateRecovering(gateWithDisk, 300*time.Millisecond, silence)
-			g.durations, g.pause, g.counts = []time.Duration{9 * second, 9 * second, 2 * second}, second, []int{1}
+			g.durations, g.extraPause, g.jobCounts = []time.Duration{9 * second, 9 * second, 2 * second}, second, []int{1}
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = 1, 2, 1
-			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
+			s.Shape.Worker = chainWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
 			kinds := []faultName{workerRestart, workerRestart, stopWorker}
 			s.aimFaults(func(label string) aimedFault {
 				f := aimedFault{kind: check.Draw(s.Run, label, kinds...)}
 				if f.kind == workerRestart || f.kind == stopWorker {
-					f.lasts = check.Draw(s.Run, label+" lasts", forGood, 0, second)
+					f.lasts = check.Draw(s.Run, label+" lasts", neverHealed, 0, second)
 				}
 				kinds = []faultName{managerRestart, managerRestart, gateRestart, userActs, userActs}
 				// moments are further kinds of events at which faults may be aimed.
@@ -135,7 +135,7 @@ func generatedQueue() *Scenario {
 			g := s.generateRecovering(gateWithDisk, 500*time.Millisecond, 20*second)
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Cores = 2, 1, min(s.Shape.Cores, 2)
 			s.Shape.Clients = min(s.Shape.Clients, 2)
-			g.narrow, g.counts, g.idle, g.pause = (*generate.Jobs).Compete, []int{4}, 3*second, second
+			g.restrictJobs, g.jobCounts, g.submitDelay, g.extraPause = (*generate.Jobs).Compete, []int{4}, 3*second, second
 			g.durations, g.margins = []time.Duration{second, 2 * second}, []time.Duration{4 * second}
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{kind: check.Draw(s.Run, label, gateRestart, managerRestart)}
@@ -148,9 +148,9 @@ func generatedQueue() *Scenario {
 // heartbeat is the workers' heartbeat interval, and silence is how long they run load without a response.
 func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duration) *generatedRun {
 	g := s.generate(gates)
-	g.narrow, g.margins = (*generate.Jobs).MostlyComplete, []time.Duration{40 * time.Second}
+	g.restrictJobs, g.margins = (*generate.Jobs).MostlyComplete, []time.Duration{40 * time.Second}
 	s.audit.Model.ExpectRecovery()
-	s.keepFor(time.Minute)
+	s.setRetention(time.Minute)
 	s.retryQuickly(heartbeat, silence)
 	return g
 }
@@ -162,11 +162,11 @@ const quickTimeout = 500 * time.Millisecond
 func (s *Stage) retryQuickly(heartbeat, silence time.Duration) {
 	const timeout, retry = quickTimeout, 300 * time.Millisecond
 	g, shape := s.generated, &s.Shape
-	shape.Gate = afterGate(shape.Gate, func(c *gate.Config) {
+	shape.Gate = chainGate(shape.Gate, func(c *gate.Config) {
 		c.DispatchTimeout, c.DispatchTries, c.PushTimeout = timeout, 100, timeout
 		c.RetryFirst, c.RetryLongest, c.QueueWait = retry, retry, time.Minute
 	})
-	shape.Manager = after(shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
+	shape.Manager = chainChanges(shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
 		c.Heartbeat, c.Suspected, c.Dead, c.Grace = heartbeat, 3*heartbeat, silence, 0
 		c.CallTimeout, c.RetryMost = timeout, retry
 		// Only aimed faults overload a manager; g.faults is set if a script injects the faults instead. ExtraFill, from
@@ -175,7 +175,7 @@ func (s *Stage) retryQuickly(heartbeat, silence time.Duration) {
 			c.ExtraFill = func() float64 { return float64(min(g.overloads, 1)) }
 		}
 	})
-	shape.Worker = afterWorker(shape.Worker, func(_ *Stage, c *worker.Config) {
+	shape.Worker = chainWorker(shape.Worker, func(_ *Stage, c *worker.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.CallTimeout, c.RetryMost = heartbeat, silence, 0, timeout, retry
 	})
 	generated := shape.Client

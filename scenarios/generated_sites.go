@@ -40,7 +40,7 @@ func generatedSites() *Scenario {
 		Vary: func(s *Stage) {
 			const ms = time.Millisecond
 			b := s.newBurst(check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, gateWithDisk, gateWithDisk,
-				gateWithDisk, gateWithDisk, gateWithDisk, threeOfThem), 20*time.Second)
+				gateWithDisk, gateWithDisk, gateWithDisk, replicatedGates), 20*time.Second)
 			s.Shape.Workers = check.Draw(s.Run, "workers at sites", 1, 1, 2)
 			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 0, 1)
 			s.generated.slowReaders = check.Draw(s.Run, "callbacks are slow", false, false, false, true)
@@ -71,10 +71,10 @@ func generatedSitesRecovery() *Scenario {
 		Sometimes:  []string{model.WorkersFailed, "a successor was opened", wasAsNew},
 		Vary: func(s *Stage) {
 			const ms, silence = time.Millisecond, 6 * time.Second // the burst alone must not cut a worker off
-			b := s.newBurst(check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, threeOfThem), silence)
+			b := s.newBurst(check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, replicatedGates), silence)
 			s.Shape.Datacenters, s.Shape.Workers = 1, 2
 			s.generated.durations = []time.Duration{12 * time.Second, 12 * time.Second, 2 * time.Second}
-			s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2000 * ms })
+			s.Shape.Worker = chainWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2000 * ms })
 			b.changes = append(b.changes, change{workerRestart, momentOf[fact.WorkerHealth]("a worker restarts")},
 				change{stopWorker, momentOf[fact.Leaving]("a worker leaves")})
 			kind := check.Draw(s.Run, "the change", workerRestart, stopWorker, isolateWorker, isolateWorker, "")
@@ -82,7 +82,7 @@ func generatedSitesRecovery() *Scenario {
 			case check.Draw(s.Run, "the load is about to end", false, false, true):
 				s.generated.durations, s.Shape.Script.Latency = []time.Duration{time.Second}, 0
 				b.begin(1450*ms, 0, check.Draw(s.Run, "the change at the end", "", stopWorker, gateRestart, rejectAll))
-				b.World.After(s.generated.idle+1650*ms, "the last entries", func() { b.cause(kind, "") })
+				b.World.After(s.generated.submitDelay+1650*ms, "the last entries", func() { b.cause(kind, "") })
 			case kind == "":
 				b.begin(500*ms, 0, kind)
 			case kind == stopWorker:
@@ -114,21 +114,21 @@ func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 	g := s.generateRecovering(gates, 500*time.Millisecond, silence)
 	s.Shape.Datacenters, s.Shape.Clients = check.Draw(s.Run, "datacenters at sites", 1, 1, 1, 2), 1
 	g.durations = []time.Duration{8 * time.Second, 8 * time.Second, time.Second}
-	g.pause, g.counts = time.Second, []int{1}
+	g.extraPause, g.jobCounts = time.Second, []int{1}
 	if check.Draw(s.Run, "clients may do anything", true, true, true, false) {
 		s.Shape.Certificates, g.policy = false, nil
-		s.Shape.Gate = afterGate(s.Shape.Gate, func(c *gate.Config) { c.ClientJobs, c.ClientRate = 0, 0 })
+		s.Shape.Gate = chainGate(s.Shape.Gate, func(c *gate.Config) { c.ClientJobs, c.ClientRate = 0, 0 })
 	}
 	if check.Draw(s.Run, "jobs compete", false, false, true) {
-		s.Shape.Cores, g.narrow = 1, (*generate.Jobs).Compete // Compete restricts the generated jobs
+		s.Shape.Cores, g.restrictJobs = 1, (*generate.Jobs).Compete // Compete restricts the generated jobs
 	}
 	if check.Draw(s.Run, "the target is slow", false, false, true) {
 		s.Shape.Script.Latency = 800 * time.Millisecond
 	}
 	tries := check.Draw(s.Run, "tries of a push", 3, 1)
-	s.Shape.Gate = afterGate(s.Shape.Gate, func(c *gate.Config) { c.PushTries = tries })
+	s.Shape.Gate = chainGate(s.Shape.Gate, func(c *gate.Config) { c.PushTries = tries })
 	g.slowBegin = check.Draw(s.Run, "subscriptions are added after", 0, 0, 0, 50*time.Millisecond)
-	s.keepFor(asNewRetention)
+	s.setRetention(asNewRetention)
 	s.expectAsNew()
 	return &burst{aimer: &aimer{Stage: s}, silence: silence, changes: check.Swarm(s.Run, "changes",
 		change{managerRestart, momentOf[fact.Leads]("the manager is replaced")},
@@ -145,10 +145,10 @@ func (c change) String() string { return c.shown.name }
 
 // begin causes the change first at the time at, unless first is empty. The faults at sites begin at at+after.
 func (b *burst) begin(at, after time.Duration, first faultName) {
-	at += b.generated.idle
+	at += b.generated.submitDelay
 	b.until = at + after + siteWindow
-	b.generated.acting++
-	b.World.After(b.until, "calm", func() { b.generated.acting-- })
+	b.generated.activeActions++
+	b.World.After(b.until, "calm", func() { b.generated.activeActions-- })
 	if b.Shape.Disk != nil && check.Draw(b.Run, "the disk is slow", false, false, false, true) {
 		b.World.After(at+after, "slow disk", b.slowDisk)
 	}
@@ -161,8 +161,8 @@ func (b *burst) begin(at, after time.Duration, first faultName) {
 		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {
-			// aimer.begin records that a fault begins, and returns the function that records its end.
-			b.World.After(siteDelay, "site", b.aimer.begin(""))
+			// aimer.beginFault records that a fault begins, and returns the function that records its end.
+			b.World.After(siteDelay, "site", b.aimer.beginFault(""))
 		},
 	}
 	var waiting []func(core.Event) bool
@@ -192,17 +192,17 @@ func (b *burst) slowDisk() {
 	b.World.TraceFault("the gate's disk is slow for " + siteWindow.String())
 	b.audit.Disk.Faults.Latency = siteDelay
 	b.World.After(siteWindow, "fast disk", func() { b.audit.Disk.Faults.Latency = b.Shape.Disk.Latency })
-	b.World.After(siteWindow+siteDelay, "written", b.aimer.begin(""))
+	b.World.After(siteWindow+siteDelay, "written", b.aimer.beginFault(""))
 }
 
 // cause injects a change of the cluster, a fault of the given kind. The node decides which worker the fault affects;
 // see workerNear.
 func (b *burst) cause(kind faultName, node string) {
-	if b.number == maxChanges || kind == "" {
+	if b.nextFault == maxChanges || kind == "" {
 		return
 	}
 	isOfClient := kind == userCancels || kind == userChanges || kind == userSubmits
-	if isOfClient && len(b.generated.known) == 0 && b.World.Now() < b.until {
+	if isOfClient && len(b.generated.knownJobs) == 0 && b.World.Now() < b.until {
 		b.World.After(20*time.Millisecond, "no job yet", func() { b.cause(kind, node) })
 		return
 	}
@@ -216,5 +216,5 @@ func (b *burst) cause(kind faultName, node string) {
 	default:
 	}
 	b.inject(f, b.workerNear(sim.Observation{Node: node}))
-	b.number++
+	b.nextFault++
 }

@@ -53,7 +53,7 @@ func (h hour) scenario() *Scenario {
 						} else {
 							s.busyRound(env, c, round)
 						}
-						s.waitForRemoval(env)
+						s.waitForJobCleanup(env)
 						s.sleep(env, time.Duration(round+1)*aRound-s.World.Now())
 						if i == 0 && h.after != nil {
 							h.after(s, round+1)
@@ -74,7 +74,7 @@ func shortMemory(s *Stage, c *worker.Config) {
 // disturbedRound runs jobs while workers and a manager crash or shut down and restart, and a client that follows
 // a job crashes.
 func (s *Stage) disturbedRound(env core.Env, c *client.Client, round int) {
-	name := "r" + number(round)
+	name := "r" + oneBased(round)
 	for _, way := range []struct {
 		node string
 		end  func(*sim.Node)
@@ -93,18 +93,18 @@ func (s *Stage) disturbedRound(env core.Env, c *client.Client, round int) {
 			return nil
 		})
 		s.runAndClose(env, c, 0,
-			s.chain(name+"-chain-"+way.node, 2), s.job(name+"-"+way.node, 30, 4*time.Second))
+			s.chainJob(name+"-chain-"+way.node, 2), s.job(name+"-"+way.node, 30, 4*time.Second))
 		_ = group.Wait()
 	}
 }
 
 // busyRound runs a job with dependencies that is cancelled, and then more jobs than fit at once.
 func (s *Stage) busyRound(env core.Env, c *client.Client, round int) {
-	name := "r" + number(round)
-	s.runAndClose(env, c, 2*time.Second, s.diamond(name+"-cancelled"))
+	name := "r" + oneBased(round)
+	s.runAndClose(env, c, 2*time.Second, s.diamondJob(name+"-cancelled"))
 	var specs []protocol.JobSpec
 	for n := range 4 {
-		spec := s.job(name+"-busy-"+number(n), 20, time.Second)
+		spec := s.job(name+"-busy-"+oneBased(n), 20, time.Second)
 		spec.Priority, spec.LostWorkers = uint32(n), protocol.LostPolicy(n%3)
 		spec.Deadline = 40 * time.Second
 		specs = append(specs, spec)
@@ -126,7 +126,7 @@ func (s *Stage) runAndClose(
 				s.sleep(env, cancelAfter)
 				s.cancelAndWait(env, c, session.Job())
 			}
-			s.await(env, session, longEnough)
+			s.await(env, session, maxJobWait)
 			return nil
 		})
 	}

@@ -57,13 +57,13 @@ type incidentRun struct {
 	aimer  // injects the faults
 	script *incidents.Script
 
-	client  *client.Client
-	job     string
-	blocker string        // the job behind which the incident's job waits in the queue
-	pending int           // faults that have not begun
-	victims []string      // the workers that a fault has hit
-	armed   []*armedFault // faults that wait for a node to record a certain fact
-	fills   []float64     // each active backpressure fault's value for ExtraFill, 0 to 1
+	client     *client.Client
+	job        string
+	blocker    string        // the job behind which the incident's job waits in the queue
+	pending    int           // faults that have not begun
+	victims    []string      // the workers that a fault has hit
+	armed      []*armedFault // faults that wait for a node to record a certain fact
+	extraFills []float64     // each active backpressure fault's value for ExtraFill, 0 to 1
 
 	leaders  map[string]string // managers, by datacenter
 	attempts []latestAttempt
@@ -112,18 +112,18 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 		c.Heartbeat, c.Dead, c.Grace, c.GateTimeout = script.Heartbeat, script.Dead, script.Grace, script.GateTimeout
 		c.Suspected = 0 // 0 derives this timeout from the other timeouts, as the command does
 		if dc == 0 && slices.ContainsFunc(script.Faults, incidents.Fault.IsLevel) {
-			c.ExtraFill = func() float64 { return slices.Max(append([]float64{0}, r.fills...)) }
+			c.ExtraFill = func() float64 { return slices.Max(append([]float64{0}, r.extraFills...)) }
 		}
 	}
 	s.Shape.Worker = func(_ *Stage, c *worker.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.StopWithin = script.Heartbeat, script.Dead, script.Grace, 2*incidents.HandOver
 	}
-	s.keepFor(incidentRetention)
+	s.setRetention(incidentRetention)
 	r.declareFaults()
 	r.withholdCores()
 	// WithoutCauses skips a slow check of the causal order of clients' callbacks, here in seven of eight runs.
 	s.audit.WithoutCauses = check.Draw(s.Run, "without causes", true, true, true, true, true, true, true, false)
-	s.watch(r.follow)
+	s.watch(r.trackFacts)
 	return r
 }
 
@@ -143,14 +143,14 @@ func (r *incidentRun) declareFaults() {
 	switch {
 	case !onlyCrashes:
 	case outages == 0:
-		r.audit.Model.Declare()
+		r.audit.Model.DeclareAllFaults()
 	case outages < min(r.script.Dead+r.script.Grace, r.script.GateTimeout): // no worker has a reason to stop
 		r.audit.Model.ExpectRecovery()
 	}
 }
 
-// follow keeps track of who has which role and of the job's end, and releases faults that wait for a fact.
-func (r *incidentRun) follow(o sim.Observation) {
+// trackFacts keeps track of who has which role and of the job's end, and releases faults that wait for a fact.
+func (r *incidentRun) trackFacts(o sim.Observation) {
 	switch f := o.Event.(type) {
 	case fact.Leads:
 		if f.Term > 0 {
@@ -202,7 +202,7 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 	const patience = 5 * time.Minute // the invariants have tighter bounds
 	gateLost := r.script.Has(incident.GateLost)
 	// audit.Disturbed is the time until which nodes are down or unreachable.
-	for r.pending+r.open > 0 ||
+	for r.pending+r.openFaults > 0 ||
 		r.endedAt == 0 && !gateLost && r.World.Now() < r.audit.Disturbed+spec.Deadline+patience {
 		r.sleep(env, time.Second)
 		r.checkEndsSoon()
@@ -211,7 +211,7 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 		r.judgeWithoutGate(env, session)
 		return
 	}
-	switch result, ok := r.await(env, session, longEnough); {
+	switch result, ok := r.await(env, session, maxJobWait); {
 	case r.script.Observed > 0:
 	case ok:
 		r.judge(result.State, result.Elapsed, result.Incident)
@@ -245,7 +245,7 @@ func (r *incidentRun) judgeStatus(env core.Env) {
 
 // judgeWithoutGate judges the job by the result that the client has when it gives up waiting for the gate.
 func (r *incidentRun) judgeWithoutGate(env core.Env, session *client.Session) {
-	ctx, cancel := env.WithTimeout(env.Context(), longEnough)
+	ctx, cancel := env.WithTimeout(env.Context(), maxJobWait)
 	defer cancel()
 	result, err := session.Wait(ctx)
 	if err != nil && !errors.Is(err, client.ErrGateGone) && !errors.Is(err, client.ErrNotFinished) {

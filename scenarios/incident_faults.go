@@ -41,7 +41,7 @@ func (r *incidentRun) release(a *armedFault) {
 // that a node records near that time.
 func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	const ms, near = time.Millisecond, 1500 * time.Millisecond
-	if f.IsQueue() { // the job is queued from the start, so only the end of its wait is scheduled
+	if f.KeepsJobQueued() { // the job is queued from the start, so only the end of its wait is scheduled
 		r.World.After(f.Until, "dequeue", func() {
 			r.pending--
 			r.dequeue()
@@ -70,7 +70,7 @@ func (r *incidentRun) schedule(f incidents.Fault, label string) {
 // function that reports its end. Its argument is the worker that the fault affects, or "" for other nodes.
 func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Duration) {
 	if f.Permanent {
-		lasts = forGood
+		lasts = neverHealed
 	}
 	datacenter, gate := topo.Datacenter(f.Datacenter), cmp.Or(r.audit.Leader().Node, topo.Gate)
 	manager := cmp.Or(r.leaders[datacenter], topo.Manager(f.Datacenter))
@@ -86,20 +86,20 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 	case f.IsLevel():
 		r.raiseLevel(f.Kind, lasts)
 	case f.Kind == incident.LedgerFailed:
-		healed := r.begin("")
+		healed := r.beginFault("")
 		r.Host.Workload(topo.Client(0), label, func(env core.Env) {
 			r.failLedger(env, lasts)
 			healed()
 		})
 	case f.Kind == incident.GateStalled:
-		r.pause(gate, lasts, r.begin(""))
+		r.pause(gate, lasts, r.beginFault(""))
 	case f.Kind == incident.GateReplaced && r.Shape.Gates > 0:
 		r.takeDownStandbys(f, gate, r.audit.Shape.GateNames(), lasts)
 		r.silence(f, label, gate, []string{topo.Ledger}, lasts)
 	case f.Kind == incident.GateReplaced, f.Kind == incident.GateLost:
-		r.takeDown(gate, f.Graceful, lasts, r.begin(""))
+		r.takeDown(gate, f.Graceful, lasts, r.beginFault(""))
 	case f.Kind == incident.ManagerRestarted:
-		r.takeDown(manager, f.Graceful, lasts, r.begin(""))
+		r.takeDown(manager, f.Graceful, lasts, r.beginFault(""))
 	default:
 		r.takeDownStandbys(f, manager, r.audit.Shape.ManagersOf(datacenter), lasts)
 		r.silence(f, label, manager, r.audit.Shape.GateNames(), lasts)
@@ -110,8 +110,8 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 // tell workers to stop then, so the fault lasts until the workers stop by themselves.
 func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter time.Duration) {
 	for _, node := range nodes {
-		healed := r.begin("")
-		r.takeDown(node, f.Graceful, forGood, func() { r.World.After(stopsAfter, "load stopped", healed) })
+		healed := r.beginFault("")
+		r.takeDown(node, f.Graceful, neverHealed, func() { r.World.After(stopsAfter, "load stopped", healed) })
 	}
 }
 
@@ -119,7 +119,7 @@ func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter 
 // Stage.restart, a node that has shut down for good also closes its connections, as a process does.
 func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, healed func()) {
 	r.restart(name, leaves, down, func() {
-		if node := r.World.Node(name); down == forGood && !node.HasTasks() {
+		if node := r.World.Node(name); down == neverHealed && !node.HasTasks() {
 			node.Crash()
 		}
 		healed()
@@ -130,7 +130,7 @@ func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, hea
 // leader was replaced in the incident, it returns only after the failover.
 func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []string, lasts time.Duration) {
 	const crash, pause, partition = "a crash", "a pause", "a partition"
-	healed, how := r.begin(""), crash
+	healed, how := r.beginFault(""), crash
 	switch {
 	case f.Graceful:
 	case f.Kind == incident.ManagerSilent:
@@ -143,7 +143,7 @@ func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []str
 	case crash:
 		r.takeDown(node, f.Graceful, lasts, healed)
 	case partition:
-		r.separate(node, peers, lasts, healed)
+		r.stallLinks(node, peers, lasts, healed)
 	case pause:
 		r.pause(node, lasts, healed)
 	}
@@ -162,7 +162,7 @@ func (r *incidentRun) pause(node string, lasts time.Duration, healed func()) {
 func (r *incidentRun) takeDownStandbys(f incidents.Fault, leader string, nodes []string, lasts time.Duration) {
 	for _, node := range nodes {
 		if f.Standbys && node != leader {
-			r.takeDown(node, false, lasts, r.begin(""))
+			r.takeDown(node, false, lasts, r.beginFault(""))
 		}
 	}
 }
@@ -171,11 +171,11 @@ func (r *incidentRun) takeDownStandbys(f incidents.Fault, leader string, nodes [
 // the manager reads the pressure once a heartbeat.
 func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
 	fill := map[incident.Kind]float64{incident.Throttle: 0.75, incident.Batch: 0.9, incident.Reject: 1}[level]
-	healed := r.begin("")
-	r.fills = append(r.fills, fill)
+	healed := r.beginFault("")
+	r.extraFills = append(r.extraFills, fill)
 	r.World.After(max(lasts, r.script.Heartbeat), "relief", func() {
-		i := slices.Index(r.fills, fill)
-		r.fills = slices.Delete(r.fills, i, i+1)
+		i := slices.Index(r.extraFills, fill)
+		r.extraFills = slices.Delete(r.extraFills, i, i+1)
 		healed()
 	})
 }

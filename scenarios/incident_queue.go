@@ -16,7 +16,7 @@ func (r *incidentRun) withholdCores() {
 		return
 	}
 	r.World.After(0, "no cores", func() {
-		healed := r.begin("") // tells the invariants that a fault begins
+		healed := r.beginFault("") // tells the invariants that a fault begins
 		for _, worker := range r.workersOf(0) {
 			r.World.Node(worker).Crash()
 		}

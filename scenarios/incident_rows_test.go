@@ -328,7 +328,7 @@ func (o outage) record(t *testing.T) (file []byte) {
 	// InWorld restricts the scenario to the simulator, and Usual turns off rare branches.
 	scenario := &Scenario{
 		ID: "outage", Shape: o.shape, InWorld: true, Usual: true,
-		Vary: func(s *Stage) { s.keepFor(2 * time.Minute) },
+		Vary: func(s *Stage) { s.setRetention(2 * time.Minute) },
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				var err error
@@ -350,7 +350,7 @@ func (o outage) play(a actor) (file []byte, err error) {
 	}
 	a.wait(3) // until every node has found the leader
 	if o.blocked > 0 {
-		defer a.await(a.env, a.mustSubmit(a.env, a.client, job("first", o.blocked)), longEnough)
+		defer a.await(a.env, a.mustSubmit(a.env, a.client, job("first", o.blocked)), maxJobWait)
 	}
 	spec := job("job", o.load)
 	if o.cores > 0 {
@@ -359,11 +359,11 @@ func (o outage) play(a actor) (file []byte, err error) {
 	session := a.mustSubmit(a.env, a.client, spec)
 	a.id = session.Job()
 	a.wait(5)
-	a.disturb(a.env, func() { o.happen(a) })
+	a.runFaults(a.env, func() { o.happen(a) })
 	if o.asks {
 		status, err := a.client.StatusWithIncident(a.env.Context(), a.id)
 		require.NoError(a.Run, err)
-		defer a.await(a.env, session, longEnough)
+		defer a.await(a.env, session, maxJobWait)
 		return outcome.IncidentJSON(status)
 	}
 	result, _ := session.Wait(a.env.Context()) // without a gate, it is the result so far

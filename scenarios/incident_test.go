@@ -32,7 +32,7 @@ func TestIncidents(t *testing.T) {
 			t.Log(path)
 			// TwinEvery runs every 64th seed twice, to check determinism. Probed is the number of seeds that are
 			// checked for real timers and stray goroutines.
-			o := simtest.Options{Scenario: s.ID, Seeds: need.Of(8, 64), TwinEvery: 64, Probed: probed()}
+			o := simtest.Options{Scenario: s.ID, Seeds: need.Of(8, 64), TwinEvery: 64, Probed: probedSeeds()}
 			simtest.CheckWith(t, o, s.Play)
 		})
 	}
@@ -69,7 +69,7 @@ func checkRecord(t *testing.T, r incident.Record, o simtest.Options) {
 	s, err := scenarios.FromIncident("record", data)
 	require.NoError(t, err)
 	o.TwinEvery = -1
-	o.Probed = probed()
+	o.Probed = probedSeeds()
 	simtest.CheckWith(t, o, s.Play)
 }
 

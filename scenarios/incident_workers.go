@@ -24,15 +24,15 @@ func (r *incidentRun) failWorkers(f incidents.Fault, label string, lasts time.Du
 		r.victims = append(r.victims, worker)
 		switch {
 		case !isSilence(f.Kind):
-			r.takeDown(worker, f.Graceful, lasts, r.begin(worker))
+			r.takeDown(worker, f.Graceful, lasts, r.beginFault(worker))
 		case f.Kind != incident.WorkerCutOff && check.Draw(r.Run, label+" is a pause", true, false):
-			r.pause(worker, lasts, r.begin(worker))
+			r.pause(worker, lasts, r.beginFault(worker))
 		default:
-			r.separate(worker, managers, lasts, r.begin(worker))
+			r.stallLinks(worker, managers, lasts, r.beginFault(worker))
 		}
 	}
 	if f.Kind == incident.NoWorkers && !f.Permanent {
-		healed := r.begin("")
+		healed := r.beginFault("")
 		r.World.After(lasts, "a worker joins", func() {
 			r.ensureWorker(f.Datacenter)
 			healed()

@@ -39,12 +39,12 @@ func (u *userRun) inject(env core.Env, f fault) {
 	began := u.World.Now()
 	u.World.TraceFault(fmt.Sprintf("%s, for %v, near %s", f.name, f.lasts, i.worker))
 	u.recordOutage(f.outage(began, u.plan.shape))
-	if f.isWhole {
-		f.pieces = nil
+	if f.isContinuous {
+		f.pausePoints = nil
 	}
 	// f.pieces has the fractions of f.lasts at which the fault pauses. A pause lasts for f.gap or, if that is 0, until
 	// the gate has applied another entry.
-	for n, end := range append(slices.Clip(f.pieces), 1) {
+	for n, end := range append(slices.Clip(f.pausePoints), 1) {
 		left := func() time.Duration { return max(began+time.Duration(end*float64(f.lasts))-u.World.Now(), 0) }
 		if n > 0 {
 			u.sleep(env, min(f.gap, left()))
@@ -66,17 +66,17 @@ func (i *injection) label() string {
 	return i.aimer.label()
 }
 
-// begin records that an aimed fault begins, and returns the function to call when it is over; see aimer.begin. It does
-// nothing for a planned fault, whose outage inject has recorded.
+// begin records that an aimed fault begins, and returns the function to call when it is over; see aimer.beginFault. It
+// does nothing for a planned fault, whose outage inject has recorded.
 func (i *injection) begin(worker string) (healed func()) {
 	if i.aimer == nil {
 		return func() {}
 	}
-	return i.aimer.begin(worker)
+	return i.aimer.beginFault(worker)
 }
 
-// lasting calls the function begin now, and the function end when the fault is over.
-func (i *injection) lasting(begin, end func()) {
+// duringFault calls the function begin now, and the function end when the fault is over.
+func (i *injection) duringFault(begin, end func()) {
 	healed := i.begin("")
 	begin()
 	i.World.After(i.lasts, "release", func() {
@@ -89,7 +89,7 @@ func (i *injection) lasting(begin, end func()) {
 func (i *injection) pause(name string) {
 	node := i.World.Node(name)
 	wasRunning, incarnation := node.Up() && !node.Paused(), node.Incarnation()
-	i.lasting(node.Pause, func() {
+	i.duringFault(node.Pause, func() {
 		if wasRunning && node.Incarnation() == incarnation {
 			node.Resume()
 		}
@@ -109,12 +109,12 @@ func (i *injection) suspend(name string) {
 // jump makes the wall clock of a node jump.
 func (i *injection) jump(node string, by time.Duration) {
 	i.user.history.jumps = append(i.user.history.jumps, node)
-	i.user.derive()
+	i.user.updateExpected()
 	i.World.Node(node).JumpWall(by)
 }
 
-// forGood is the duration of a fault that is never healed.
-const forGood = -1
+// neverHealed is the duration of a fault that is never healed.
+const neverHealed = -1
 
 // restart crashes a node or, if leaves is set, shuts it down. It boots the node again after it has been down for a
 // time.
@@ -133,7 +133,7 @@ func (s *Stage) restart(name string, leaves bool, down time.Duration, healed fun
 			return
 		}
 		s.World.After(max(down, 0), "down", func() {
-			if down != forGood && node.Incarnation() == incarnation {
+			if down != neverHealed && node.Incarnation() == incarnation {
 				node.Restart()
 			}
 			healed()
@@ -145,7 +145,7 @@ func (s *Stage) restart(name string, leaves bool, down time.Duration, healed fun
 // crashPeer crashes a node, unless it is a client, which runs a script.
 func (i *injection) crashPeer(name string) {
 	if !topo.IsClient(name) {
-		i.aimer.mayLose = i.aimer.mayLose || topo.IsWorker(name)
+		i.aimer.mayLoseWorker = i.aimer.mayLoseWorker || topo.IsWorker(name)
 		i.restart(name, false, i.lasts, i.begin(""))
 	}
 }
@@ -170,8 +170,8 @@ func (s *Stage) holdFor(lasts time.Duration, healed func(), links ...sim.Link) {
 
 func (i *injection) holdLink(l sim.Link) { i.holdFor(i.lasts, i.begin(""), l) }
 
-// separate stalls the links between a node and its peers for a time.
-func (s *Stage) separate(node string, peers []string, lasts time.Duration, healed func()) {
+// stallLinks stalls the links between a node and its peers for a time.
+func (s *Stage) stallLinks(node string, peers []string, lasts time.Duration, healed func()) {
 	var links []sim.Link
 	for _, peer := range peers {
 		links = append(links, sim.Link{From: node, To: peer}, sim.Link{From: peer, To: node})
@@ -208,7 +208,7 @@ func (i *injection) loseMethod() {
 func (i *injection) addRule(name string, lasts time.Duration, worker string, v sim.Verdict, is func(sim.Packet) bool) {
 	healed := i.begin(worker)
 	rule := i.World.AddRule(name, func(p sim.Packet) sim.Verdict {
-		if !isOfLedger(p) && is(p) {
+		if !isLedgerPacket(p) && is(p) {
 			return v
 		}
 		return sim.NextRule()

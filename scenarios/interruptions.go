@@ -35,7 +35,7 @@ func interruptions() []*Scenario {
 // durableShape is one worker behind a gate with a ledger.
 func durableShape() Shape {
 	return Shape{
-		Datacenters: 1, Workers: 1, Clients: 1, Cores: 1, Worker: patientWorker,
+		Datacenters: 1, Workers: 1, Clients: 1, Cores: 1, Worker: longWorkerRetention,
 		Disk: &memory.Faults{Latency: 20 * time.Millisecond},
 	}
 }
@@ -56,7 +56,7 @@ func outagesDoNotAddUp() *Scenario {
 func (s *Stage) waitThroughOutages(env core.Env, c *client.Client) {
 	session := s.mustSubmit(env, c, s.job("j", 2, 35*time.Second))
 	// disturb runs the function, and has the invariants about durations allow for the faults in it.
-	s.disturb(env, func() {
+	s.runFaults(env, func() {
 		for range 3 {
 			s.sleep(env, 4*time.Second)
 			s.crashFor(env, topo.Gate, 7*time.Second)
@@ -81,10 +81,10 @@ func cancelDuringAdoption() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.mustSubmit(env, c, s.job("j", 2, time.Minute))
 				s.sleep(env, 8*time.Second)
-				s.disturb(env, func() { s.crashFor(env, topo.Manager(0), time.Second) })
+				s.runFaults(env, func() { s.crashFor(env, topo.Manager(0), time.Second) })
 				s.sleep(env, check.Draw(s.Run, "cancel after", time.Second, time.Second/2, 2*time.Second))
 				_, _ = s.audit.Cancel(env, c, session.Job(), "enough")
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 			})
 		},
 	}
@@ -108,18 +108,18 @@ func (s *Stage) queueAcrossRestart(env core.Env, c *client.Client) {
 		return s.mustSubmit(env, c, spec)
 	}
 	for n := range check.Draw(s.Run, "earlier jobs", 3, 2) {
-		s.await(env, submit("earlier "+number(n), time.Second), longEnough)
+		s.await(env, submit("earlier "+oneBased(n), time.Second), maxJobWait)
 	}
 	s.sleep(env, removalWait)
 	submit("running", 10*time.Second)
 	waiting := submit("waiting", time.Second)
-	s.disturb(env, func() { s.crashFor(env, topo.Gate, time.Second) })
+	s.runFaults(env, func() { s.crashFor(env, topo.Gate, time.Second) })
 	later := submit("later", 5*time.Second)
-	s.await(env, waiting, longEnough)
+	s.await(env, waiting, maxJobWait)
 	if later.ResultSoFar().State.Terminal() {
 		s.Run.Errorf("job %s has overtaken %s, which was accepted before the restart", later.Job(), waiting.Job())
 	}
-	s.await(env, later, longEnough)
+	s.await(env, later, maxJobWait)
 }
 
 // restartForgetsNothing checks that a gate's idempotency keys and its list of datacenters survive a restart.
@@ -140,7 +140,7 @@ func (s *Stage) submitAcrossRestart(env core.Env, c *client.Client) {
 	first := s.job("first", 4, time.Second)
 	s.mustComplete(env, c, []protocol.JobSpec{first})
 	s.sleep(env, invariant.Retention+3*time.Second)
-	s.disturb(env, func() {
+	s.runFaults(env, func() {
 		s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
 		s.World.After(check.Draw(s.Run, "the partition lasts", 3*time.Second, 5*time.Second), "heal", s.World.Heal)
 		s.crashFor(env, topo.Gate, 0)
@@ -173,13 +173,13 @@ func managerRestartsBeforeOpen() *Scenario {
 				s.World.Hold(dispatch)
 				session := s.mustSubmit(env, c, s.job("j", 10, time.Second))
 				s.audit.ExpectCompleted(session.Job())
-				s.disturb(env, func() {
+				s.runFaults(env, func() {
 					s.sleep(env, 100*time.Millisecond)
 					s.crashFor(env, topo.Manager(0), 0)
 					s.sleep(env, check.Draw(s.Run, "the other split comes after", 3*time.Second, 100*time.Millisecond))
 					s.World.Release(dispatch)
 				})
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 			})
 		},
 	}
@@ -198,9 +198,9 @@ func sharedCoreIsAdopted() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				first := s.mustSubmit(env, c, s.sharingJob(6*time.Second))
 				s.sleep(env, 2*time.Second)
-				s.disturb(env, func() { s.crashFor(env, topo.Manager(0), 0) })
+				s.runFaults(env, func() { s.crashFor(env, topo.Manager(0), 0) })
 				s.run(env, c, s.job("next", 5, time.Second))
-				s.await(env, first, longEnough)
+				s.await(env, first, maxJobWait)
 			})
 		},
 	}
@@ -226,8 +226,8 @@ func unattendedAcrossRestart() *Scenario {
 					s.mustSubmit(env, c, s.job("left", 2, time.Minute))
 				s.audit.ExpectCompleted(followed.Job())
 				left.Close()
-				s.disturb(env, func() { s.crashFor(env, topo.Gate, 6*time.Second) })
-				s.await(env, followed, longEnough)
+				s.runFaults(env, func() { s.crashFor(env, topo.Gate, 6*time.Second) })
+				s.await(env, followed, maxJobWait)
 				if !s.audit.Ended(left.Job()) {
 					s.Run.Errorf("job %s still runs without a client", left.Job())
 				}

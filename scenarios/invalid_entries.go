@@ -38,7 +38,7 @@ func rogueEntries() *Scenario {
 				refused.Workflows[0].Name, refused.Workflows[1].Name = "invalid", "busy"
 				refused.Datacenters, refused.QueueWait = []string{byzantineDatacenter}, 4*time.Second
 				s.runTogether(env, c, append(specs, refused))
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

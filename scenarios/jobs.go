@@ -10,9 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// longEnough is more than any job of a scenario may take: its deadline, two timeouts for silent workers, and its
+// maxJobWait is more than any job of a scenario may take: its deadline, two timeouts for silent workers, and its
 // result wait.
-const longEnough = 2 * time.Minute
+const maxJobWait = 2 * time.Minute
 
 // runTogether submits jobs one right after another, so that they run at the same time, and waits for all
 // results.
@@ -26,13 +26,13 @@ func (s *Stage) runTogether(env core.Env, c *client.Client, specs []protocol.Job
 		sessions = append(sessions, session)
 	}
 	for _, session := range sessions {
-		s.await(env, session, longEnough)
+		s.await(env, session, maxJobWait)
 	}
 }
 
 // run runs a job that must be accepted, and returns its result.
 func (s *Stage) run(env core.Env, c *client.Client, spec protocol.JobSpec) (protocol.JobResult, bool) {
-	return s.await(env, s.mustSubmit(env, c, spec), longEnough)
+	return s.await(env, s.mustSubmit(env, c, spec), maxJobWait)
 }
 
 // mustSubmit is submit for a job that must be accepted.
@@ -53,13 +53,13 @@ func (s *Stage) mustComplete(env core.Env, c *client.Client, specs []protocol.Jo
 		sessions = append(sessions, session)
 	}
 	for _, session := range sessions {
-		s.await(env, session, longEnough)
+		s.await(env, session, maxJobWait)
 	}
 }
 
-// slow makes a node's CPU slow, so that its tasks interleave more. It does nothing unless the scenario runs in a
+// slowDownCPU makes a node's CPU slow, so that its tasks interleave more. It does nothing unless the scenario runs in a
 // simulated World.
-func (s *Stage) slow(node string) {
+func (s *Stage) slowDownCPU(node string) {
 	if s.World != nil {
 		// The numbers are the relative weights of stalls of 0, 0.1, 1, 10 and 100 ms.
 		s.World.Node(node).SetStalls(sim.StallWeights{6000, 2400, 1400, 190, 10})
@@ -76,7 +76,7 @@ func smallWindows() stats.Config {
 
 // waitForJobID waits for the id of a job that another client submits. It returns "" if there is none in time.
 func (s *Stage) waitForJobID(env core.Env) string {
-	for env.Now() < core.Instant(longEnough) {
+	for env.Now() < core.Instant(maxJobWait) {
 		if id := s.sharedJob.Load(); id != nil {
 			return *id
 		}

@@ -21,10 +21,10 @@ func changeDuringFailover() *Scenario {
 		ID: "change-during-failover", Family: "changes of the load", InWorld: true,
 		Line: "a client raises the rate during a manager failover: " +
 			"workers that learn of it late send no burst, and what they have missed counts as not sent",
-		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
-		needs:      fastHeartbeats, // A manager whose machine has rebooted leads only after six heartbeats.
-		Faults:     []sim.FaultKind{sim.FaultCrash},
-		FaultsFrom: time.Second, FaultsUntil: 4 * time.Second,
+		Shape:        Shape{Datacenters: 1, Workers: 2, Clients: 1, Cores: 2},
+		needsDetails: fastHeartbeats, // A manager whose machine has rebooted leads only after six heartbeats.
+		Faults:       []sim.FaultKind{sim.FaultCrash},
+		FaultsFrom:   time.Second, FaultsUntil: 4 * time.Second,
 		Aim: func(f *sim.Faults) {
 			targetCrashes(f, topo.Manager(0))
 			f.Intensity = 2
@@ -48,13 +48,13 @@ func (s *Stage) raiseRate(env core.Env, c *client.Client) {
 		env.Log().Info("not changed", "error", err)
 	}
 	s.watchForBursts(env, raised, 10*time.Second)
-	result, ok := s.await(env, session, longEnough)
+	result, ok := s.await(env, session, maxJobWait)
 	// Books compares the planned arrivals with the counted arrivals. CutOff counts the arrivals that a worker has not
 	// sent because it had lost its managers, or learned too late of a change.
 	if ok && result.State == protocol.JobCompleted && result.Books.Sum.Applied.NotSent[stats.CutOff] > 0 {
 		s.Run.Reached("a worker learned late of a change")
 	}
-	s.waitForRemoval(env)
+	s.waitForJobCleanup(env)
 }
 
 // watchForBursts fails the run if the target gets more requests than a rate allows, with half a second to spare.

@@ -34,7 +34,7 @@ func (s *Stage) failLedger(env core.Env, lasts time.Duration) {
 		return
 	}
 	disk := &s.audit.Disk
-	if s.mayHang && check.Draw(s.Run, "its disk hangs", false, true) {
+	if s.diskMayHang && check.Draw(s.Run, "its disk hangs", false, true) {
 		s.World.TraceFault(fmt.Sprint("the gate's disk hangs for ", lasts))
 		disk.Faults.Hangs = true
 	} else {
@@ -52,13 +52,13 @@ func (s *Stage) crashFor(env core.Env, node string, down time.Duration) {
 	s.World.Node(node).Restart()
 }
 
-// disturb runs the fault functions concurrently, and waits for them. It marks the run as disturbed until they end, so
+// runFaults runs the fault functions concurrently, and waits for them. It marks the run as disturbed until they end, so
 // that the invariants about durations allow for the faults.
-func (s *Stage) disturb(env core.Env, faults ...func()) {
+func (s *Stage) runFaults(env core.Env, faults ...func()) {
 	s.audit.Disturbed = s.World.Now() + time.Hour
 	group := core.NewGroup(env, env.Context())
 	for n, fault := range faults {
-		group.Go("fault/"+number(n), func(context.Context) error {
+		group.Go("fault/"+oneBased(n), func(context.Context) error {
 			fault()
 			return nil
 		})
@@ -112,7 +112,7 @@ func revisionWithoutLedger() *Scenario {
 		Line: "the measurements of a datacenter arrive after the end of the job, while its gate cannot write " +
 			"or crashes: the client learns the revised result",
 		Shape: onSlowDisk(Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Worker: patientWorker,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention, Worker: longWorkerRetention,
 			Manager: func(_ *Stage, _ int, c *manager.Config) { c.Retention = 30 * time.Second },
 		}),
 		Invariants: []string{
@@ -126,9 +126,9 @@ func revisionWithoutLedger() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.startShortJob(env, c)
-				s.disturb(env, func() {
+				s.runFaults(env, func() {
 					s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
-					s.await(env, session, longEnough)
+					s.await(env, session, maxJobWait)
 					s.World.Heal()
 					s.failLedger(env, check.Draw(s.Run, "the ledger fails for", 2*time.Second, 500*time.Millisecond,
 						5*time.Second))
@@ -145,7 +145,7 @@ func revisionWithoutLedger() *Scenario {
 				if final := session.Books().Final; final == nil || final.Revision < 2 || !final.Books.Balanced() {
 					s.Run.Unreachable("a late result was lost", "the client has %+v", final)
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

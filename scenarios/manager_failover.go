@@ -47,7 +47,7 @@ func managerRestarts() *Scenario {
 			targetCrashes(f, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 2
 		},
-		needs: fastHeartbeats,
+		needsDetails: fastHeartbeats,
 		Invariants: []string{
 			invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad, invariant.Once, invariant.Liveness,
 		},
@@ -60,7 +60,7 @@ func managerRestarts() *Scenario {
 				all := s.job("j-3", 20, time.Second) // this job needs every core that was allocated before
 				all.Workflows[0].Cores = 4
 				s.runTogether(env, c, []protocol.JobSpec{all})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -90,7 +90,7 @@ func managerRestartsWithAQueue() *Scenario {
 						s.Run.Unreachable("a job failed because it had waited", "%s", result.Message)
 					}
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -144,9 +144,9 @@ func oldManagerReturns() *Scenario {
 				}
 				s.sleep(env, check.Draw(s.Run, "the other boots after", 2*time.Second, 4*time.Second))
 				s.Host.Boot(otherManager, func(env core.Env) { s.cluster.RunManager(env, 0, otherManager) })
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("j-2", 20, time.Second)})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -174,7 +174,7 @@ func managerRestartsUnderCancel() *Scenario {
 				after := check.Draw(s.Run, "cancel after", 3*time.Second, 2*time.Second, 4*time.Second)
 				s.cancelAfter(env, c, s.job("j", 20, time.Minute), after)
 				s.runTogether(env, c, []protocol.JobSpec{s.job("next", 20, time.Second)})
-				s.waitForStrays(env)
+				s.waitUntilLoadStops(env)
 			})
 		},
 	}
@@ -204,7 +204,7 @@ func managerReplacedAfterCancel() *Scenario {
 				s.sleep(env, check.Draw(s.Run, "it is down for", 500*time.Millisecond, 0, time.Second))
 				manager.Restart()
 				s.audit.Disturbed = s.World.Now() // nodes were down until now
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 			})
 		},
 	}
@@ -241,8 +241,8 @@ func managerLostAfterTheEnd() *Scenario {
 		Line: "a job ends without the result of a datacenter, whose manager is lost before it can deliver it: " +
 			"the next manager asks the workers, and the client learns the revised result",
 		Shape: Shape{
-			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longMemory, Manager: patientManager,
-			Worker: patientWorker,
+			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2, Gate: longRetention, Manager: patientManager,
+			Worker: longWorkerRetention,
 		},
 		Invariants: []string{
 			invariant.AggregateOnce, invariant.Conservation, invariant.Capacity, invariant.NoStrayLoad,
@@ -254,9 +254,9 @@ func managerLostAfterTheEnd() *Scenario {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.startShortJob(env, c)
-				s.disturb(env, func() {
+				s.runFaults(env, func() {
 					s.World.Partition([]string{topo.Gate}, []string{topo.Manager(1)})
-					s.await(env, session, longEnough)
+					s.await(env, session, maxJobWait)
 					s.World.Node(topo.Manager(1)).Crash()
 					s.World.Heal()
 					s.sleep(env, check.Draw(s.Run, "it is down for", time.Second, 0, 3*time.Second))
@@ -268,7 +268,7 @@ func managerLostAfterTheEnd() *Scenario {
 				if final := session.Books().Final; final == nil || final.Revision < 2 || !final.Books.Balanced() {
 					s.Run.Unreachable("a lost manager's result was lost", "the client has %+v", final)
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -287,14 +287,14 @@ func successorAdopted() *Scenario {
 				spec := s.job("j", 20, 5*time.Second)
 				spec.Workflows[0].Cores = check.Draw(s.Run, "cores of the job", 2, 2*s.Shape.Cores, 2*s.Shape.Cores)
 				session := s.mustSubmit(env, c, spec)
-				s.disturb(env, func() {
+				s.runFaults(env, func() {
 					s.sleep(env, 500*time.Millisecond)
 					s.World.Node(topo.Worker(0, 1)).Crash()
 					s.sleep(env, check.Draw(s.Run, "the manager crashes after", 2*time.Second, 3*time.Second))
 					s.crashFor(env, topo.Manager(0), 0)
 				})
-				s.await(env, session, longEnough)
-				s.waitForStrays(env)
+				s.await(env, session, maxJobWait)
+				s.waitUntilLoadStops(env)
 			})
 		},
 	}

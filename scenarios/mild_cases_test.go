@@ -35,14 +35,14 @@ func mustCostNothing(t *testing.T, shape Shape, length time.Duration, script fun
 	sc := Scenario{InWorld: true, Usual: true, Shape: shape}
 	sc.Vary = func(s *Stage) {
 		s.audit.Mild = true
-		s.keepFor(time.Minute)
+		s.setRetention(time.Minute)
 	}
 	sc.Body = func(s *Stage) {
 		s.Client(0, func(env core.Env, c *client.Client) {
 			session := s.mustSubmit(env, c, s.job("j", 20, length))
 			s.sleep(env, time.Second)
-			s.disturb(env, func() { script(mildCase{s, env, c, session}) })
-			s.await(env, session, longEnough)
+			s.runFaults(env, func() { script(mildCase{s, env, c, session}) })
+			s.await(env, session, maxJobWait)
 		})
 	}
 	if f := check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, sc.Play).Failure; f != nil {
@@ -66,7 +66,7 @@ func TestRejectMovesNoRequestToAnotherWindow(t *testing.T) {
 		fill = 1
 		m.sleep(m.env, 4*time.Second)
 		fill = 0
-		m.await(m.env, m.session, longEnough)
+		m.await(m.env, m.session, maxJobWait)
 		books := m.session.Books() // the accumulated content of all pushes to the client
 		windows := books.Windows()
 		require.GreaterOrEqual(m.Run, len(windows), 40)
@@ -86,7 +86,7 @@ func TestAGapHasTheLatestRevisionOfEachWindow(t *testing.T) {
 		m.hold(topo.Worker(0, 1), topo.Manager(0), 3*time.Second)
 		m.sleep(m.env, 20*time.Second)
 		m.World.Heal()
-		m.await(m.env, m.session, longEnough)
+		m.await(m.env, m.session, maxJobWait)
 		books := m.session.Books()
 		require.EqualValues(m.Run, 600, books.Windowed().Sent())
 	})
@@ -96,7 +96,7 @@ func TestWorkersLeaveAStalledManagerForItsStandby(t *testing.T) {
 	mustCostNothing(t, Shape{Standbys: 1}, 30*time.Second, func(m mildCase) {
 		leader := m.World.Node(topo.Manager(0))
 		leader.Pause()
-		m.await(m.env, m.session, longEnough)
+		m.await(m.env, m.session, maxJobWait)
 		leader.Resume()
 	})
 }

@@ -29,7 +29,7 @@ const (
 // reach.
 func narrowLinks() *Scenario {
 	return &Scenario{
-		ID: "narrow-links", Family: "mild faults", InWorld: true, Usual: true, realistic: true,
+		ID: "narrow-links", Family: "mild faults", InWorld: true, Usual: true, needsRealisticNetwork: true,
 		Line: "a job with large data crosses links of 1 Mbit/s, which may break under it: it completes, and no " +
 			"link carries it twice",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
@@ -56,7 +56,7 @@ func playNarrowLinks(s *Stage) {
 	spec.Workflows = generate.WithLargeData(s.Run, spec.Workflows[0])
 	// Transfers count toward the wait in the queue, and not toward the deadline. Two links can take over a minute.
 	tight := jobspec.LoadDuration(spec.Workflows) + 10*time.Second
-	spec.Deadline, spec.QueueWait = check.Draw(s.Run, "the deadline", 0, tight), longEnough
+	spec.Deadline, spec.QueueWait = check.Draw(s.Run, "the deadline", 0, tight), maxJobWait
 	links := []sim.Link{
 		{From: topo.Client(0), To: topo.Gate}, {From: topo.Gate, To: topo.Manager(0)},
 		{From: topo.Manager(0), To: topo.Worker(0, 0)},
@@ -86,7 +86,7 @@ func playNarrowLinks(s *Stage) {
 	s.Client(0, func(env core.Env, c *client.Client) {
 		session := s.mustSubmit(env, c, spec)
 		s.audit.ExpectCompleted(session.Job())
-		s.await(env, session, 2*longEnough)
+		s.await(env, session, 2*maxJobWait)
 	})
 }
 

@@ -53,19 +53,19 @@ func (r *settlingRun) drawOpening() []move {
 	).moves
 }
 
-// open applies the moves of an opening in order, and then starts injecting faults at random messages.
-func (r *settlingRun) open(moves []move) {
+// applyOpening applies the moves of an opening in order, and then starts injecting faults at random messages.
+func (r *settlingRun) applyOpening(moves []move) {
 	if len(moves) == 0 {
 		r.aimAtMessages()
 		return
 	}
 	kinds := invariant.MessageKinds{}
 	r.World.AddRule("opening", func(p sim.Packet) sim.Verdict {
-		if len(moves) == 0 || r.total == 0 || isOfLedger(p) || methodOf(kinds.Of(p.Body)) != moves[0].method {
+		if len(moves) == 0 || r.maxFaults == 0 || isLedgerPacket(p) || methodOf(kinds.Of(p.Body)) != moves[0].method {
 			return sim.NextRule()
 		}
 		// aimAt makes the packet the target of the next fault, and returns a worker near its sender or receiver.
-		m, label, near := moves[0], "move "+number(len(moves)), r.aimAt(p, moves[0].method)
+		m, label, near := moves[0], "move "+oneBased(len(moves)), r.aimAt(p, moves[0].method)
 		r.World.After(2*m.delay, "aim", func() {
 			if f := r.drawFault(label, []faultName{m.fault}); f.kind != "" {
 				r.inject(f, near)

@@ -87,6 +87,6 @@ func (s *Stage) changeJob(env core.Env, c *client.Client) {
 	if confirmed {
 		s.Run.Reached("all changes were confirmed")
 	}
-	s.await(env, session, longEnough)
-	s.waitForRemoval(env)
+	s.await(env, session, maxJobWait)
+	s.waitForJobCleanup(env)
 }

@@ -24,10 +24,10 @@ func secondReader() *Scenario {
 		Invariants: []string{invariant.WholeSnapshots, invariant.Conservation, invariant.Quantiles},
 		Sometimes:  []string{"statistics were read while a job ran"},
 		Body: func(s *Stage) {
-			s.slow(topo.Gate)
+			s.slowDownCPU(topo.Gate)
 			s.Client(0, func(env core.Env, c *client.Client) {
 				s.runTogether(env, c, []protocol.JobSpec{s.twoWorkflows("j")})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 			for i := 1; i < s.Shape.Clients; i++ {
 				s.Client(i, func(env core.Env, c *client.Client) { s.read(env, c, i-1, s.twoWorkflows("j")) })

@@ -49,7 +49,7 @@ func brokenConnections() *Scenario {
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					spec := s.localJob("j", 30, 6*time.Second) // both clients follow one job
+					spec := s.oneSiteJob("j", 30, 6*time.Second) // both clients follow one job
 					spec.Windows = smallWindows()
 					session, err := s.submit(env, c, spec)
 					if err != nil {
@@ -58,8 +58,8 @@ func brokenConnections() *Scenario {
 					s.subscribe(session, "gaps", client.Callbacks{Gap: func(protocol.Gap) {
 						s.Run.Reached("a gap was announced")
 					}})
-					s.await(env, session, longEnough)
-					s.waitForRemoval(env)
+					s.await(env, session, maxJobWait)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -94,8 +94,8 @@ func clientDies() *Scenario {
 						s.Run.Reached("a job was taken over")
 					}
 					submitted = true
-					s.await(env, session, longEnough)
-					s.waitForRemoval(env)
+					s.await(env, session, maxJobWait)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -120,12 +120,12 @@ func clientResumes() *Scenario {
 		Body: func(s *Stage) {
 			var first *client.Session
 			s.Client(0, func(env core.Env, c *client.Client) {
-				spec := s.localJob("j", 30, 4*time.Second)
+				spec := s.oneSiteJob("j", 30, 4*time.Second)
 				spec.Windows = smallWindows()
 				session := s.mustSubmit(env, c, spec)
 				first = session
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
+				s.await(env, session, maxJobWait)
+				s.waitForJobCleanup(env)
 			})
 			s.Client(1, func(env core.Env, c *client.Client) {
 				s.sleep(env, check.Draw(s.Run, "attaches after", time.Second, 2*time.Second,
@@ -136,7 +136,7 @@ func clientResumes() *Scenario {
 				has := first.Books().Pushes // the number of pushes that the first client has received
 				session := s.attach(c, first.Job(), check.Draw(s.Run, "from", has, has/2, 0))
 				s.awaitAny(env, session)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

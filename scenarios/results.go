@@ -32,10 +32,10 @@ func resultsTwice() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultReset, sim.FaultHold, sim.FaultSlowLink},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 4500 * time.Millisecond,
-		Aim:        controlPlane(2),
-		noSwarm:    true,
-		needs:      fullPace, // no run may save time with longer windows, a lower rate or slower heartbeats
-		Invariants: []string{invariant.Duplicates, invariant.AggregateOnce, invariant.Conservation},
+		Aim:           controlPlane(2),
+		allFaultKinds: true,
+		needsDetails:  fullPace, // no run may save time with longer windows, a lower rate or slower heartbeats
+		Invariants:    []string{invariant.Duplicates, invariant.AggregateOnce, invariant.Conservation},
 		Sometimes: []string{
 			"a result was sent twice", "a result was duplicated on its way", "two results conflicted",
 		},
@@ -43,13 +43,13 @@ func resultsTwice() *Scenario {
 			s.bootForger()
 			s.delayFirstResult(check.Draw(s.Run, "the first result is delayed by", 0, 0, 0, 350*time.Millisecond))
 			s.Client(0, func(env core.Env, c *client.Client) {
-				lasts := sized(s, time.Second, 500*time.Millisecond)
+				lasts := fullOrReduced(s, time.Second, 500*time.Millisecond)
 				for n := range 2 {
-					one := s.job("j-1-"+number(n), 30, lasts)
-					other := s.job("j-2-"+number(n), 20, lasts*3/2)
+					one := s.job("j-1-"+oneBased(n), 30, lasts)
+					other := s.job("j-2-"+oneBased(n), 20, lasts*3/2)
 					s.runTogether(env, c, []protocol.JobSpec{one, other})
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -126,8 +126,8 @@ func lateDatacenter() *Scenario {
 			targetNodes(f, topo.Manager(1))
 			f.Intensity = 2
 		},
-		noSwarm: true,
-		needs:   fullPace,
+		allFaultKinds: true,
+		needsDetails:  fullPace,
 		Invariants: []string{
 			invariant.AggregateOnce, invariant.Conservation, invariant.LateEntries, invariant.TerminalState,
 		},
@@ -149,7 +149,7 @@ func lateDatacenter() *Scenario {
 					specs[i].ResultWait, specs[i].Deadline = wait, deadline
 				}
 				s.runTogether(env, c, specs)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

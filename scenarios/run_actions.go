@@ -46,7 +46,7 @@ func (u *userRun) act(env core.Env, a plannedAction) {
 // recordStop records that the user has stopped or paused a job's load. derive then updates what the invariants expect.
 func (u *userRun) recordStop(s invariant.Stop) {
 	u.history.stops = append(u.history.stops, s)
-	u.derive()
+	u.updateExpected()
 }
 
 // during runs call, and appends to periods the period in which the call may have effects. The parameter after says how
@@ -54,10 +54,10 @@ func (u *userRun) recordStop(s invariant.Stop) {
 func (u *userRun) during(periods *[]invariant.Period, after time.Duration, call func()) {
 	i := len(*periods)
 	*periods = append(*periods, invariant.Period{From: u.World.Now(), Until: u.World.Now() + time.Hour})
-	u.derive()
+	u.updateExpected()
 	call()
 	(*periods)[i].Until = u.World.Now() + after
-	u.derive()
+	u.updateExpected()
 }
 
 // change does what `windtunnel set` does. The reference model checks the gate's response.

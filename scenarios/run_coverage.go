@@ -39,9 +39,9 @@ func allPairs() (pairs []string) {
 	return pairs
 }
 
-// reachPairs records the pairs that have occurred in the run. An action is paired only with the faults that were near
-// it in time.
-func (u *userRun) reachPairs() {
+// recordPairCoverage records the pairs that have occurred in the run. An action is paired only with the faults that
+// were near it in time.
+func (u *userRun) recordPairCoverage() {
 	classes := faultClasses()
 	for _, o := range u.history.outages {
 		for _, f := range pairedFeatures() {
@@ -50,7 +50,7 @@ func (u *userRun) reachPairs() {
 			}
 		}
 		for _, a := range u.acted {
-			if a.at > o.From-2*time.Second && a.at < o.Until+recovery {
+			if a.at > o.From-2*time.Second && a.at < o.Until+recoveryTime {
 				u.Run.Reached(pair(a.what, o.class))
 			}
 		}
@@ -67,8 +67,8 @@ func (u *userRun) reachPairs() {
 	}
 }
 
-// reachEnding records the coverage states that describe how the user's load test has ended.
-func (u *userRun) reachEnding(end *outcome.Ending) {
+// recordEndCoverage records the coverage states that describe how the user's load test has ended.
+func (u *userRun) recordEndCoverage(end *outcome.Ending) {
 	isDecided := u.exitCode == exitcode.OK || u.exitCode == exitcode.Failed
 	for _, state := range []struct {
 		name    string

@@ -45,8 +45,8 @@ func (h *history) dispatched(at time.Duration) {
 	h.dispatches = append(h.dispatches, invariant.Period{From: at, Until: at + 2*time.Second + h.transfer})
 }
 
-// recovery is how long the nodes may need to reconnect after any outage, even if they have to try several peers.
-const recovery = (reconnect + detour) * time.Second
+// recoveryTime is how long the nodes may need to reconnect after any outage, even if they have to try several peers.
+const recoveryTime = (reconnectMargin + detourMargin) * time.Second
 
 // expected derives what must hold, following the manual's pages "Outages that cost nothing" and "Stopping the load". It
 // is the only place that says what a fault may cost. Each further fault can only weaken the requirements.
@@ -54,13 +54,13 @@ func (h *history) expected() invariant.Expected {
 	meetsChange := func(c invariant.Period) bool { return overlaps(h.changes, c.From, c.Until) }
 	x := invariant.Expected{
 		MayLose: slices.ContainsFunc(h.outages, func(o interval) bool { return o.interrupts&workerLoss != 0 }),
-		LateChange: h.interrupts(workerLink|gateLink, h.changes, recovery+h.transfer) ||
+		LateChange: h.interrupts(workerLink|gateLink, h.changes, recoveryTime+h.transfer) ||
 			slices.ContainsFunc(h.cancels, meetsChange),
 		// A standstill is an outage that makes a worker send its load late.
-		Stalls:        h.exceeds(limit{reachedBy: standstill, value: h.file.MaxDelay.Seconds(), margin: 0.2}),
+		Stalls:        h.exceeds(limit{countedOutages: standstill, value: h.file.MaxDelay.Seconds(), margin: 0.2}),
 		Pauses:        slices.ContainsFunc(h.outages, func(o interval) bool { return o.interrupts&standstill != 0 }),
 		Waits:         len(h.outages) > 0 || h.has[otherJob] || h.has[largeData],
-		MayMissResult: h.interrupts(clientLink, h.cancels, recovery),
+		MayMissResult: h.interrupts(clientLink, h.cancels, recoveryTime),
 		Stops:         h.stops, Blocked: h.blocked(), Ahead: h.clocksAhead(),
 	}
 	misjudgesTime := h.mayMisjudgeSuspension()
@@ -81,10 +81,10 @@ func (h *history) expected() invariant.Expected {
 		}
 	}
 	if all := h.episodes(0); !x.MayLose && len(all) > 0 && !misjudgesTime {
-		x.WholeAfter = all[len(all)-1].until + recovery
+		x.WholeAfter = all[len(all)-1].until + recoveryTime
 	}
 	// The gate waits only briefly for the last measurements of a cancelled job.
-	if h.interrupts(measurements, h.cancels, seconds(redeliver)) {
+	if h.interrupts(measurements, h.cancels, seconds(redeliveryMargin)) {
 		x.Holes, x.WholeAfter = true, 0
 	}
 	isOfManager := func(o interval) bool { return o.class == restarts && o.interrupts&workerLink != 0 }
@@ -120,7 +120,7 @@ func (h *history) episodes(gap time.Duration) (all []episode) {
 			all = append(all, episode{[]interval{o}, o.Until})
 		default:
 			if o.class == drops && o.From > all[last].until { // The packet loss begins again while a node reconnects.
-				o.Until += seconds(detour)
+				o.Until += seconds(detourMargin)
 			}
 			all[last] = episode{append(all[last].outages, o), max(all[last].until, o.Until)}
 		}
@@ -134,7 +134,7 @@ func (h *history) episodes(gap time.Duration) (all []episode) {
 func (h *history) exceeds(l limit) bool {
 	var length time.Duration
 	for _, e := range h.episodes(seconds(l.margin)) {
-		reachedBy := l.reachedBy
+		reachedBy := l.countedOutages
 		// The gate waits for a slow worker's entries (oneWorker) after one long silence of its datacenter, but not
 		// through further short silences. A straggling outage holds up all entries of a datacenter, and one worker's
 		// for a little longer.
@@ -166,7 +166,7 @@ func (h *history) exceeds(l limit) bool {
 // interrupts reports whether an outage has interrupted something during one of some periods, or less than margin before
 // it.
 func (h *history) interrupts(what interruption, during []invariant.Period, margin time.Duration) bool {
-	return slices.ContainsFunc(h.episodes(recovery), func(e episode) bool {
+	return slices.ContainsFunc(h.episodes(recoveryTime), func(e episode) bool {
 		return slices.ContainsFunc(e.outages, func(o interval) bool {
 			return o.interrupts&what != 0 && overlaps(during, o.From, e.until+margin)
 		})
@@ -180,9 +180,9 @@ func overlaps(periods []invariant.Period, from, until time.Duration) bool {
 // blocked returns when an order to stop, or the measurements that an abort needs, may not arrive. Both need the network
 // and a gate that runs, but no ledger. A job whose command has given up ends because nobody follows it.
 func (h *history) blocked() (periods []invariant.Period) {
-	for _, e := range h.episodes(recovery) {
+	for _, e := range h.episodes(recoveryTime) {
 		for _, o := range e.outages {
-			until := e.until + recovery + h.transfer
+			until := e.until + recoveryTime + h.transfer
 			switch {
 			case o.class == ledgerFaults:
 				continue
@@ -210,10 +210,10 @@ func (h *history) mayMisjudgeSuspension() bool {
 			replacesGate := other.interrupts&leadership != 0 && (other.class != pauses || h.shape.Gates > 0)
 			isSlow := other.class == restarts && h.has[largeData] // A new manager gets the job's time with its data.
 			if k != i && (other.class == suspensions || isSlow || replacesGate && o.interrupts&gateLink != 0) {
-				confusing = append(confusing, invariant.Period{From: other.From, Until: other.Until + recovery})
+				confusing = append(confusing, invariant.Period{From: other.From, Until: other.Until + recoveryTime})
 			}
 		}
-		if overlaps(confusing, o.From, o.Until+recovery) {
+		if overlaps(confusing, o.From, o.Until+recoveryTime) {
 			return true
 		}
 	}

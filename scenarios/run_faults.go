@@ -79,7 +79,7 @@ type faultKind struct {
 
 	needsLedger, needsGates bool
 	movesClock              bool // the fault needs fault.clock
-	isWhole                 bool // the fault is never intermittent: it ignores fault.pieces
+	isContinuous            bool // the fault is never intermittent: it ignores fault.pausePoints
 }
 
 func (k faultKind) String() string { return string(k.name) }
@@ -89,28 +89,30 @@ func (k faultKind) is(name faultName) bool { return k.name == name || k.class ==
 // fault is a fault of a plan.
 type fault struct {
 	faultKind
-	at, lasts  time.Duration
-	near       place         // the fault is on the path from this worker to the client
-	isReversed bool          // a fault of one direction of a link affects the direction toward the client
-	clock      wrongClock    // for a fault that moves a clock: the node, and by how much
-	pieces     []float64     // for an intermittent fault, the fractions of lasts at which it pauses
-	gap        time.Duration // for how long it pauses; 0: until the recovery has begun
+	at, lasts   time.Duration
+	near        place         // the fault is on the path from this worker to the client
+	isReversed  bool          // a fault of one direction of a link affects the direction toward the client
+	clock       wrongClock    // for a fault that moves a clock: the node, and by how much
+	pausePoints []float64     // for an intermittent fault, the fractions of lasts at which it pauses
+	gap         time.Duration // for how long it pauses; 0: until the recovery has begun
 }
 
 // resumesDrops reports whether packets are dropped again while nodes reconnect.
-func (f fault) resumesDrops() bool { return f.class == drops && len(f.pieces) > 0 && !f.isWhole }
+func (f fault) resumesDrops() bool {
+	return f.class == drops && len(f.pausePoints) > 0 && !f.isContinuous
+}
 
 // outage returns what the fault interrupts if it begins at a time.
 func (f fault) outage(from time.Duration, shape topo.Shape) interval {
 	lasts := f.lasts
 	if f.resumesDrops() {
-		lasts += seconds(detour)
+		lasts += seconds(detourMargin)
 	}
 	if shape.Gates > 0 && f.interrupts&leadership != 0 {
 		lasts = max(lasts, gateFailover)
 	}
 	interrupts := f.interrupts
-	if len(f.pieces) > 0 && !f.isWhole && interrupts&workerLink != 0 {
+	if len(f.pausePoints) > 0 && !f.isContinuous && interrupts&workerLink != 0 {
 		interrupts |= oneWorker // While the fault pauses, some workers may get through and others not.
 	}
 	return interval{invariant.Period{From: from, Until: from + lasts}, f.class, interrupts}
@@ -154,7 +156,7 @@ func faultKinds() []faultKind {
 	}, {
 		name: "the manager batches entries", class: overload, interrupts: rejection, inject: fillManager(0.75),
 	}, {
-		name: "a clock jumps", class: clockJumps, movesClock: true, isWhole: true,
+		name: "a clock jumps", class: clockJumps, movesClock: true, isContinuous: true,
 		inject: func(i *injection) { i.jump(i.clock.node, i.clock.by) },
 	},
 		faultsAtCalls("follow", "/loadtest/follow.", clientLink|clientPath),
@@ -174,10 +176,10 @@ func aimedOnlyFaults() []faultKind {
 	acts := func(actions ...action) func(*injection) {
 		return func(i *injection) { i.generated.actNow(i.label(), actions...) }
 	}
-	isolate := func(i *injection, node string) { i.separate(node, []string{i.manager}, i.lasts, i.begin(i.worker)) }
+	isolate := func(i *injection, node string) { i.stallLinks(node, []string{i.manager}, i.lasts, i.begin(i.worker)) }
 	return []faultKind{
 		{name: gateAway, inject: func(i *injection) {
-			i.aimer.mayLose = true
+			i.aimer.mayLoseWorker = true
 			for _, name := range i.audit.Shape.GateNames() {
 				i.restart(name, false, i.lasts, i.begin(""))
 			}
@@ -208,7 +210,7 @@ func processFaults() (all []faultKind) {
 		})
 	}
 	for _, host := range [][]pathNode{{worker}, {gate}, {manager}, {worker, manager}, {gate, manager}} {
-		k, roles := faultKind{class: suspensions, interrupts: oneWorker, isWhole: true}, host[0].role
+		k, roles := faultKind{class: suspensions, interrupts: oneWorker, isContinuous: true}, host[0].role
 		if len(host) > 1 {
 			roles += " and " + host[1].role
 		}
@@ -246,7 +248,7 @@ func restartFaults() (all []faultKind) {
 		crash.inject = func(i *injection) { restart(i, false) }
 		stop.inject = func(i *injection) {
 			if node := i.World.Node(n.name(i)); i.aimer == nil { // The length of a planned outage is fixed.
-				i.lasting(node.Stop, node.Restart)
+				i.duringFault(node.Stop, node.Restart)
 			} else {
 				restart(i, true)
 			}
@@ -258,7 +260,7 @@ func restartFaults() (all []faultKind) {
 	}
 	return append(all, faultKind{
 		name: gateRestartWithOtherClock, class: restarts, interrupts: gate.interrupts,
-		needsLedger: true, movesClock: true, isWhole: true,
+		needsLedger: true, movesClock: true, isContinuous: true,
 		inject: func(i *injection) {
 			i.jump(i.gate, i.clock.by)
 			i.restart(i.gate, false, i.lasts, i.begin(""))
@@ -272,9 +274,9 @@ func fillManager(level float64) func(*injection) {
 	return func(i *injection) {
 		if g := i.generated; i.aimer != nil {
 			i.World.TraceFault(fmt.Sprint("the managers reject entries for ", i.lasts))
-			i.lasting(func() { g.overloads++ }, func() { g.overloads-- })
+			i.duringFault(func() { g.overloads++ }, func() { g.overloads-- })
 		} else {
-			i.lasting(func() { i.user.fill[i.near.dc] = level }, func() { i.user.fill[i.near.dc] = 0 })
+			i.duringFault(func() { i.user.fill[i.near.dc] = level }, func() { i.user.fill[i.near.dc] = 0 })
 		}
 	}
 }
@@ -283,7 +285,7 @@ func fillManager(level float64) func(*injection) {
 func faultsAtCalls(name, path string, interrupts interruption) faultKind {
 	return faultKind{
 		name: faultName("calls in " + name + " are late or refused"), class: callFaults, interrupts: interrupts,
-		isWhole: true,
+		isContinuous: true,
 		inject: func(i *injection) {
 			delay := max(min(siteDelay, i.lasts/2), time.Millisecond)
 			faults := sim.SiteFaults{Only: []string{path}, Until: max(i.lasts-delay, delay), MaxDelay: delay, OneIn: 8}

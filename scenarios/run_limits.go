@@ -45,9 +45,9 @@ type settings struct {
 // or measurements are lost. value and margin are in seconds. The manual's table "Outages that cost nothing" has the
 // same margins.
 type limit struct {
-	fields    string       // the names of the limit's fields in settings, separated by spaces
-	reachedBy interruption // the outages that count toward the limit
-	value     float64
+	fields         string       // the names of the limit's fields in settings, separated by spaces
+	countedOutages interruption // the outages that count toward the limit
+	value          float64
 	// margin is how much of the limit the recovery needs. It is 0 for a limit that costs nothing when it is exceeded.
 	margin float64
 	// set configures the limit. It is called with value if the limit is in force, and with the large constant wide in
@@ -70,18 +70,18 @@ const gateFailover = 12 * time.Second
 
 // The margins, in seconds after an outage: until a node has reconnected to its peer, and until the buffered
 // measurements have also reached the gate.
-const reconnect, redeliver = 5, 15
+const reconnectMargin, redeliveryMargin = 5, 15
 
-// detour is the extra time, in seconds, that a node needs if it tries several peers, or if packets are dropped again
-// while it reconnects.
-const detour = 3
+// detourMargin is the extra time, in seconds, that a node needs if it tries several peers, or if packets are dropped
+// again while it reconnects.
+const detourMargin = 3
 
-// in returns the limit adjusted to a cluster: its margin grows by detour if a reconnecting node has several peers to
-// try.
-func (l limit) in(shape topo.Shape) limit {
-	several := l.reachedBy == workerLink && shape.Standbys > 0 || l.reachedBy == gateLink && shape.Gates > 0
-	if several && l.margin == reconnect {
-		l.margin += detour
+// adjustedTo returns the limit adjusted to a cluster: its margin grows by detour if a reconnecting node has several
+// peers to try.
+func (l limit) adjustedTo(shape topo.Shape) limit {
+	several := l.countedOutages == workerLink && shape.Standbys > 0 || l.countedOutages == gateLink && shape.Gates > 0
+	if several && l.margin == reconnectMargin {
+		l.margin += detourMargin
 	}
 	return l
 }
@@ -92,40 +92,42 @@ const wide = 600
 // maximumAge returns the limit gate.Windows.MaximumAge, at its default. The gate does not count the time in which a
 // whole datacenter is silent toward this limit, so only the outage of a single worker reaches it.
 func maximumAge() limit {
-	return limit{"gate.Windows.MaximumAge", oneWorker, 5, redeliver,
+	return limit{"gate.Windows.MaximumAge", oneWorker, 5, redeliveryMargin,
 		func(s *settings, d time.Duration) { s.gate.Windows.MaximumAge = d }}
 }
 
 // shortStuck returns the limit job.Stuck, the time that a workflow may go without progress, with a short value. Only an
 // outage by backpressure may exceed that value without cost.
-func shortStuck() limit { return limit{"job.Stuck", workerLink | gateLink, 4, redeliver, setStuck} }
+func shortStuck() limit {
+	return limit{"job.Stuck", workerLink | gateLink, 4, redeliveryMargin, setStuck}
+}
 
 // limits returns every limit that an outage can reach. A test requires a stated reason for each setting that is not in
 // this list.
 func limits() []limit {
 	return []limit{
-		{"manager.GateTimeout", gateLink, 30, reconnect, nil},
-		{"worker.Dead worker.Grace manager.Dead manager.Grace", workerLink, 15, reconnect, nil},
-		{"client.GateTimeout", clientLink, 45, redeliver, nil},
-		{"gate.DispatchTries", gateLink, 15, 2 * reconnect,
+		{"manager.GateTimeout", gateLink, 30, reconnectMargin, nil},
+		{"worker.Dead worker.Grace manager.Dead manager.Grace", workerLink, 15, reconnectMargin, nil},
+		{"client.GateTimeout", clientLink, 45, redeliveryMargin, nil},
+		{"gate.DispatchTries", gateLink, 15, 2 * reconnectMargin,
 			func(s *settings, d time.Duration) { s.gate.DispatchTries = min(int(d/s.gate.DispatchTimeout), 100) }},
-		{maximumAge().fields, oneWorker, 22, redeliver, maximumAge().set},
+		{maximumAge().fields, oneWorker, 22, redeliveryMargin, maximumAge().set},
 		maximumAge(),
-		{"worker.Buffer", measurements, 24, redeliver,
+		{"worker.Buffer", measurements, 24, redeliveryMargin,
 			func(s *settings, d time.Duration) { s.worker.Buffer = min(int(d/s.gate.Windows.Size), 1024) }},
-		{"worker.Retention", measurements, 24, redeliver,
+		{"worker.Retention", measurements, 24, redeliveryMargin,
 			func(s *settings, d time.Duration) { s.worker.Retention = d }},
-		{"gate.Retention gate.KeyMemory", clientLink, 24, redeliver,
+		{"gate.Retention gate.KeyMemory", clientLink, 24, redeliveryMargin,
 			func(s *settings, d time.Duration) { s.gate.Retention, s.gate.KeyMemory = d, d }},
-		{"client.CancelUnattended", clientLink, 24, redeliver,
+		{"client.CancelUnattended", clientLink, 24, redeliveryMargin,
 			func(s *settings, d time.Duration) { s.client.CancelUnattended = d }},
-		{"job.ResultWait gate.ResultWait", measurements, 30, redeliver,
+		{"job.ResultWait gate.ResultWait", measurements, 30, redeliveryMargin,
 			func(s *settings, d time.Duration) { s.job.ResultWait = d }},
-		{"job.Deadline gate.DeadlineSlack", measurements, 24, redeliver,
+		{"job.Deadline gate.DeadlineSlack", measurements, 24, redeliveryMargin,
 			func(s *settings, d time.Duration) { s.gate.DeadlineSlack = d }},
-		{"job.QueueWait gate.QueueWait", measurements, 24, redeliver,
+		{"job.QueueWait gate.QueueWait", measurements, 24, redeliveryMargin,
 			func(s *settings, d time.Duration) { s.job.QueueWait = d }},
-		{"job.Stuck gate.Stuck", workerLink | gateLink, 24, redeliver, setStuck},
+		{"job.Stuck gate.Stuck", workerLink | gateLink, 24, redeliveryMargin, setStuck},
 		shortStuck(),
 
 		{"gate.Lease", gateLink, 10, 0, nil},
@@ -146,10 +148,10 @@ func setStuck(s *settings, d time.Duration) { s.job.Stuck = d }
 func defaultLimits(window time.Duration) []limit {
 	g, buffer := gate.DefaultConfig(), time.Duration(worker.DefaultConfig().Buffer)*window
 	return append(limits()[:4:4], maximumAge(),
-		limit{"worker.Buffer", measurements, buffer.Seconds(), redeliver, nil},
-		limit{"client.CancelUnattended", clientPath, follow.Unattended.Seconds(), redeliver, nil},
-		limit{"gate.ResultWait", measurements, g.ResultWait.Seconds(), reconnect, nil},
-		limit{"gate.DeadlineSlack", measurements, g.DeadlineSlack.Seconds(), redeliver,
+		limit{"worker.Buffer", measurements, buffer.Seconds(), redeliveryMargin, nil},
+		limit{"client.CancelUnattended", clientPath, follow.Unattended.Seconds(), redeliveryMargin, nil},
+		limit{"gate.ResultWait", measurements, g.ResultWait.Seconds(), reconnectMargin, nil},
+		limit{"gate.DeadlineSlack", measurements, g.DeadlineSlack.Seconds(), redeliveryMargin,
 			func(s *settings, d time.Duration) { s.gate.DeadlineSlack = d }})
 }
 
@@ -158,7 +160,7 @@ func (p *runPlan) settings() *settings {
 	s := &settings{gate: gate.DefaultConfig(), manager: manager.DefaultConfig(), worker: worker.DefaultConfig()}
 	s.gate.Windows.Size, s.client.CancelUnattended = p.file.Window, follow.Unattended
 	for _, l := range limits() {
-		if l.set != nil && p.near.fields != "" { // p.near is the limit that the run approaches, if any
+		if l.set != nil && p.nearLimit.fields != "" { // p.near is the limit that the run approaches, if any
 			l.set(s, seconds(wide))
 		}
 	}

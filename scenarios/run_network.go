@@ -72,7 +72,7 @@ func linkFaults() (all []faultKind) {
 		add(drops, "a partition", func(i *injection, l sim.Link) { i.partition(i.World.Partition, l) })
 		add(drops, "a one-way partition", func(i *injection, l sim.Link) { i.partition(i.World.PartitionOneWay, l) })
 		add(drops, "10 % loss", func(i *injection, l sim.Link) {
-			i.lasting(func() { i.user.setLoss(l, 100) }, func() { i.user.setLoss(l, 0) })
+			i.duringFault(func() { i.user.setLoss(l, 100) }, func() { i.user.setLoss(l, 0) })
 		})
 		add(drops, "a black hole", func(i *injection, l sim.Link) {
 			i.leaveDeadConnections(func() { i.World.BlackHole(l.From, l.To) })
@@ -104,7 +104,7 @@ func hostFaults() (all []faultKind) {
 		name: "the worker finds no name", class: drops, interrupts: workerLink | oneWorker,
 		inject: func(i *injection) {
 			worker := i.World.Node(i.worker)
-			i.lasting(func() {
+			i.duringFault(func() {
 				worker.SetLookups(0, true)
 				i.World.Cut(i.worker, i.manager)
 			}, func() { worker.SetLookups(0, false) })
@@ -132,7 +132,7 @@ func (i *injection) leaveDeadConnections(begin func()) {
 // cannot end a single partition.
 func (i *injection) partition(begin func(from, to []string), l sim.Link) {
 	i.user.partitions++
-	i.lasting(func() { begin([]string{l.From}, []string{l.To}) }, func() {
+	i.duringFault(func() { begin([]string{l.From}, []string{l.To}) }, func() {
 		i.user.partitions--
 		if i.user.partitions == 0 {
 			i.World.Heal()

@@ -27,8 +27,8 @@ type runPlan struct {
 
 	// Near is the limit that the first fault lasts about as long as, if any. A limit is a configured duration, such as
 	// a timeout, that an outage can exceed.
-	near   limit
-	limits []limit // the limits that are in force
+	nearLimit limit
+	limits    []limit // the limits that are in force
 
 	anchor  anchor // the moment from which the times of faults and actions count
 	faults  []fault
@@ -54,7 +54,7 @@ const (
 	largeData      feature = "large data"
 	otherJob       feature = "another job"
 	blockedOutput  feature = "blocked output" // each message that the command prints blocks it for 20 s
-	// Only in a job file with arbitrary keys; see generate.JobFile.Widen.
+	// Only in a job file with arbitrary keys; see generate.JobFile.DrawOtherKeys.
 	firstLogin feature = "a workflow that logs in"
 )
 
@@ -114,7 +114,7 @@ func drawPlan(run *check.Run, from preset) *runPlan {
 		p.has[f] = p.oneIn(string(f), odds)
 	}
 	if len(from.near) > 0 {
-		p.near = check.Draw(run, "faults approach", from.near...)
+		p.nearLimit = check.Draw(run, "faults approach", from.near...)
 	}
 	p.drawCluster()
 	p.drawJob()
@@ -151,7 +151,7 @@ func (p planner) drawCluster() {
 	has[noLedger] = has[noLedger] && !has[standbyGates]
 	has[spareCores] = has[spareCores] || has[twin]
 	// An outage of a single worker needs another worker in the same datacenter.
-	has[oneWorkerEach] = has[oneWorkerEach] && p.near.reachedBy != oneWorker
+	has[oneWorkerEach] = has[oneWorkerEach] && p.nearLimit.countedOutages != oneWorker
 	p.shape = topo.Shape{
 		Datacenters: count(twoDatacenters, 2, 1), Workers: count(oneWorkerEach, 1, 2), Standbys: count(standby, 1, 0),
 		Cores: uint32(count(spareCores, 2, 1)), Disk: !has[noLedger] && !has[standbyGates],
@@ -169,7 +169,7 @@ func (p planner) drawCluster() {
 	}
 	if has[wrongClocks] {
 		for n := range check.Draw(p.run, "the number of wrong clocks", 1, 1, 2, 3) {
-			p.clocks = append(p.clocks, p.drawClock("wrong clock "+number(n)))
+			p.clocks = append(p.clocks, p.drawClock("wrong clock "+oneBased(n)))
 		}
 	}
 }
@@ -200,7 +200,7 @@ func (p planner) drawJob() {
 	p.file, p.target = f, &harness.Service{Latency: 10 * ms, StallsOnly: topo.Worker(0, 0)}
 	if p.oneIn("the job file has any keys", p.preset.wideOdds) {
 		f.HasLogin = p.oneIn(string(firstLogin), cmp.Or(p.preset.odds[firstLogin], usualOdds))
-		f.Widen(p.run, p.preset.models, !p.has[largeData])
+		f.DrawOtherKeys(p.run, p.preset.models, !p.has[largeData])
 		p.target.Latency = check.Draw(p.run, "responses take", 10*ms, 300*ms)
 		if f.Model == generate.BusyUsers {
 			p.target.Latency = 300 * ms
@@ -274,21 +274,21 @@ func (p *runPlan) mayFailLogin() bool {
 // low rate, so that the run is cheap.
 func (p planner) drawLimits() {
 	f := p.file
-	if p.near.fields == "" { // near names no setting, so the plan has no such limit
+	if p.nearLimit.fields == "" { // near names no setting, so the plan has no such limit
 		p.limits = defaultLimits(f.Window)
 	} else {
 		f.Rate, f.Window = check.Draw(p.run, "the rate", 2, 5), seconds(check.Draw(p.run, "windows", 1, 1, 1, 0.25))
-		if p.near.fields == "job.Stuck" {
+		if p.nearLimit.fields == "job.Stuck" {
 			f.Window = time.Second / 4 // At the backpressure level BATCH, only every fourth window shows progress.
 		}
 		p.target.Latency = check.Draw(p.run, "latency", p.target.Latency, time.Second/3)
-		p.limits = append(slices.DeleteFunc(limits(), func(l limit) bool { return l.set != nil }), p.near)
-		if p.near.fields != maximumAge().fields && check.Draw(p.run, "the maximum age is the default", true, false) {
+		p.limits = append(slices.DeleteFunc(limits(), func(l limit) bool { return l.set != nil }), p.nearLimit)
+		if p.nearLimit.fields != maximumAge().fields && check.Draw(p.run, "the maximum age is the default", true, false) {
 			p.limits = append(p.limits, maximumAge())
 		}
 	}
-	p.near = p.near.in(p.shape)
+	p.nearLimit = p.nearLimit.adjustedTo(p.shape)
 	for i := range p.limits {
-		p.limits[i] = p.limits[i].in(p.shape)
+		p.limits[i] = p.limits[i].adjustedTo(p.shape)
 	}
 }

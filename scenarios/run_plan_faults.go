@@ -45,7 +45,7 @@ func (p planner) drawTime(label string, aims []aim) (aim, time.Duration) {
 	case inRecovery:
 		at = end + seconds(check.Draw(p.run, label+" follows the end after", 4, 0.3, 1, 2, 6))
 	case afterRecovery:
-		at = end + seconds(redeliver) // by then, buffered measurements have reached the gate
+		at = end + seconds(redeliveryMargin) // by then, buffered measurements have reached the gate
 	}
 	return where, max(at, 0)
 }
@@ -55,16 +55,16 @@ func (p planner) drawFaults() {
 	isHarsh := p.oneIn("outages may exceed their limits", p.preset.harshOdds)
 	switch {
 	case p.preset.isCalm: // no faults
-	case p.near.fields == "": // the plan approaches no limit
+	case p.nearLimit.fields == "": // the plan approaches no limit
 		p.drawFirstFault(isHarsh)
 	default:
 		p.approachLimit(isHarsh)
 	}
-	for n := range drawOr(p, "further faults", p.preset.further, 0, 0, 1, 2) {
+	for n := range drawOr(p, "further faults", p.preset.furtherFaults, 0, 0, 1, 2) {
 		if len(p.faults) == 0 {
 			return
 		}
-		label := "fault " + number(n+1)
+		label := "fault " + oneBased(n+1)
 		f := p.drawPlace(label)
 		var where aim
 		where, f.at = p.drawTime(label, p.preset.aims)
@@ -78,9 +78,9 @@ func (p planner) drawFaults() {
 		}
 		classes := p.classes()
 		isFull := len(classes) == maxClasses || check.Draw(p.run, label+" repeats a class", false, false, true) &&
-			len(p.preset.others) == 0
+			len(p.preset.furtherKinds) == 0
 		isOfClass := func(f fault) bool { return !isFull || slices.Contains(classes, f.class) }
-		p.addFault(label, f, p.preset.others, isOfClass, isHarsh)
+		p.addFault(label, f, p.preset.furtherKinds, isOfClass, isHarsh)
 	}
 }
 
@@ -106,9 +106,9 @@ func (p planner) drawFirstFault(isHarsh bool) {
 // aimsAt says which measurements or links the fault must interrupt. oneWorker is the entries of a single worker;
 // straggling is all entries of a datacenter, and one worker's for longer; rejection is all entries, by backpressure.
 func (p planner) approachLimit(isHarsh bool) {
-	length, aimsAt := p.near.value-p.near.margin, p.near.reachedBy
-	if p.near.margin == 0 || isHarsh {
-		length = p.near.value + check.Draw(p.run, "fault 1 exceeds the limit by", 0.05, -0.05, -0.6, 0.6, 2)
+	length, aimsAt := p.nearLimit.value-p.nearLimit.margin, p.nearLimit.countedOutages
+	if p.nearLimit.margin == 0 || isHarsh {
+		length = p.nearLimit.value + check.Draw(p.run, "fault 1 exceeds the limit by", 0.05, -0.05, -0.6, 0.6, 2)
 	}
 	// If the limit leaves no time for a recovery, inject a fault that the limit does not count, which must not change
 	// the result either.
@@ -116,7 +116,7 @@ func (p planner) approachLimit(isHarsh bool) {
 	case len(p.preset.lengths) > 0:
 		length = check.Draw(p.run, "fault 1 lasts", p.preset.lengths...)
 	case length <= 0 && aimsAt == oneWorker:
-		dead := limits()[1].in(p.shape) // the time after which a worker counts as dead
+		dead := limits()[1].adjustedTo(p.shape) // the time after which a worker counts as dead
 		length, aimsAt = dead.value-dead.margin, straggling
 	case length <= 0:
 		length, aimsAt = check.Draw(p.run, "fault 1 lasts", 24., 5, 10, 20), rejection
@@ -126,7 +126,7 @@ func (p planner) approachLimit(isHarsh bool) {
 	f.lasts, p.anchor = seconds(length), atSubmission
 	p.addFault("fault 1", f, p.preset.first, func(f fault) bool {
 		if f.resumesDrops() {
-			f.lasts -= seconds(detour) // reconnecting takes this much longer
+			f.lasts -= seconds(detourMargin) // reconnecting takes this much longer
 		}
 		return f.interrupts&aimsAt != 0 && (isHarsh || p.costsNothing(f))
 	}, isHarsh)
@@ -141,8 +141,8 @@ func (p planner) drawPlace(label string) fault {
 		},
 		isReversed: check.Draw(p.run, label+" is of the other direction", false, true),
 	}
-	if p.near.fields != "" || p.oneIn(label+" pauses and returns", 4) {
-		f.pieces = check.Draw(p.run, label+" has pieces until", nil, []float64{0.6}, []float64{0.4},
+	if p.nearLimit.fields != "" || p.oneIn(label+" pauses and returns", 4) {
+		f.pausePoints = check.Draw(p.run, label+" has pieces until", nil, []float64{0.6}, []float64{0.4},
 			[]float64{0.1, 0.5, 0.8})
 		f.gap = seconds(check.Draw(p.run, label+" pauses for", 0, 0, 0.004, 0.2, 1))
 	}
@@ -173,7 +173,7 @@ func (p planner) addFault(label string, f fault, names []faultName, isWanted fun
 	if f.movesClock {
 		f.clock = p.drawClock(label)
 	}
-	for _, lasts := range []time.Duration{f.lasts, f.lasts - seconds(detour), f.lasts / 2, f.lasts / 4, 0} {
+	for _, lasts := range []time.Duration{f.lasts, f.lasts - seconds(detourMargin), f.lasts / 2, f.lasts / 4, 0} {
 		f.lasts = max(lasts, 0)
 		if isHarsh || p.costsNothing(f) {
 			p.faults = append(p.faults, f)
@@ -216,7 +216,7 @@ func (p planner) costsNothing(more fault) bool {
 	}
 	slices.SortStableFunc(h.outages, func(a, b interval) int { return cmp.Compare(a.From, b.From) })
 	x := h.expected()
-	return !x.MayLose && (p.near.fields == "" || !x.Holes)
+	return !x.MayLose && (p.nearLimit.fields == "" || !x.Holes)
 }
 
 // userAction is what a user does to a running job.

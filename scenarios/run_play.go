@@ -73,7 +73,7 @@ func (s *Stage) prepareRun(p *runPlan) {
 		s.Shape.Disk = &memory.Faults{Latency: 20 * time.Millisecond}
 	}
 	s.audit.Unattended = true
-	u.derive()
+	u.updateExpected()
 	s.watch(u.observe)
 }
 
@@ -106,7 +106,7 @@ func (u *userRun) observe(o sim.Observation) {
 		if f.Stream.Attempt == 1 {
 			start := invariant.Period{From: u.openedAt[f.Stream], Until: o.At}
 			u.history.starts = append(u.history.starts, start)
-			u.derive()
+			u.updateExpected()
 		}
 		u.reachAnchor(atLoad, f.Stream.Job)
 	case fact.Leads: // A standby cannot take over while the ledger fails, so the workers are left without a manager.
@@ -115,12 +115,12 @@ func (u *userRun) observe(o sim.Observation) {
 			if isDown && f.Term == 0 && o.Node == topo.ManagerOf(f.Datacenter) {
 				down.From, down.class, down.interrupts = o.At, drops, workerLink
 				u.history.outages = append(u.history.outages, down)
-				u.derive()
+				u.updateExpected()
 			}
 		}
 	case fact.StartBegan:
 		u.history.dispatched(o.At)
-		u.derive()
+		u.updateExpected()
 	}
 }
 
@@ -138,9 +138,9 @@ func (u *userRun) reachAnchor(moment anchor, job string) {
 	}
 }
 
-// derive updates what the invariants require. An outage is recorded with its end when it begins, so the requirements in
-// mid-run are never stricter than the requirements at the end of the run.
-func (u *userRun) derive() {
+// updateExpected updates what the invariants require. An outage is recorded with its end when it begins, so the
+// requirements in mid-run are never stricter than the requirements at the end of the run.
+func (u *userRun) updateExpected() {
 	u.expected = u.history.expected()
 	// Mild says that no fault may change the result of a job, and Holes that the time series may lack requests.
 	u.audit.Mild = !u.expected.Holes && !u.plan.mayFailLogin()
@@ -150,7 +150,7 @@ func (u *userRun) derive() {
 func (u *userRun) recordOutage(o interval) {
 	u.history.outages = append(u.history.outages, o)
 	u.audit.Disturbed = max(u.audit.Disturbed, o.Until) // until then, nodes are unreachable on purpose
-	u.derive()
+	u.updateExpected()
 }
 
 // awaitSubmission waits until the time at which the user submits the job, plus after. The wait grows with the network's
@@ -206,7 +206,7 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 	steps := u.startSteps(running, env)
 	end, err := followed.Wait(func() {})
 	u.history.gaveUp = err != nil || !end.Result.State.Terminal()
-	u.derive()
+	u.updateExpected()
 	exit()
 	if !u.history.gaveUp {
 		u.sleep(env, time.Second/2) // lets the session's callbacks run
@@ -216,15 +216,15 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 	case err == nil:
 		u.audit.Exited(u.plan.file, u.job, &end, &u.expected)
 		u.exitCode = end.ExitCode()
-		u.reachEnding(&end)
+		u.recordEndCoverage(&end)
 	case !u.expected.MayLose:
 		u.Run.Fatalf("nothing is known of job %s, and no outage has exceeded a limit: %v", u.job, err)
 	}
 	_ = steps.Wait()
-	for !u.audit.Ended(u.job) && u.World.Now() < u.audit.Disturbed+longEnough {
+	for !u.audit.Ended(u.job) && u.World.Now() < u.audit.Disturbed+maxJobWait {
 		u.sleep(env, time.Second)
 	}
-	u.reachPairs()
+	u.recordPairCoverage()
 }
 
 // startSteps starts a task for each fault and each action. A task does nothing if running ends before its time.
@@ -243,10 +243,10 @@ func (u *userRun) startSteps(running context.Context, env core.Env) *core.Group 
 		})
 	}
 	for n, f := range u.plan.faults {
-		start("fault/"+number(n), f.at, func() { u.inject(env, f) })
+		start("fault/"+oneBased(n), f.at, func() { u.inject(env, f) })
 	}
 	for n, a := range u.plan.actions {
-		start("action/"+number(n), a.at, func() { u.act(env, a) })
+		start("action/"+oneBased(n), a.at, func() { u.act(env, a) })
 	}
 	return steps
 }
@@ -261,8 +261,8 @@ func (u *userRun) playOtherJob(env core.Env, c *client.Client) {
 	spec.Name, spec.ShareTarget = "other", u.plan.has[spareCores]
 	session, err := u.submit(env, c, spec)
 	for ; err != nil; session, err = u.submit(env, c, spec) {
-		if u.World.Now() > u.audit.Disturbed+longEnough {
-			u.Run.Fatalf("the other job is not submitted %v after the last fault: %v", longEnough, err)
+		if u.World.Now() > u.audit.Disturbed+maxJobWait {
+			u.Run.Fatalf("the other job is not submitted %v after the last fault: %v", maxJobWait, err)
 		}
 		u.sleep(env, 3*time.Second)
 	}

@@ -37,14 +37,14 @@ type preset struct {
 	lengths []float64 // the lengths of the first fault
 	// near has the limits, such as timeouts, that the first fault may approach. All other limits are then raised out of
 	// reach. If near is empty, the cluster has its default limits.
-	near       []limit
-	harshOdds  int          // one run in harshOdds has outages that are long enough to cost results; 0: never
-	further    []int        // the number of faults after the first
-	others     []faultName  // the kinds or classes of the further faults
-	aims       []aim        // when the further faults begin, relative to the first
-	changes    []userAction // what the user does to change the load
-	stops      []userAction // what the user does to end the job
-	actionAims []aim        // when the user acts, relative to the first fault
+	near          []limit
+	harshOdds     int          // one run in harshOdds has outages that are long enough to cost results; 0: never
+	furtherFaults []int        // the number of faults after the first
+	furtherKinds  []faultName  // the kinds or classes of the further faults
+	aims          []aim        // when the further faults begin, relative to the first
+	changes       []userAction // what the user does to change the load
+	stops         []userAction // what the user does to end the job
+	actionAims    []aim        // when the user acts, relative to the first fault
 }
 
 func (p preset) String() string { return p.name }
@@ -55,7 +55,7 @@ const usualOdds = 8
 func (sc *Scenario) drawnFrom(presets func() []preset) *Scenario {
 	// Its runs need a World with a realistic network, and seldom take rare branches (Usual). In half of them, a manager
 	// adopts a job with one message for each workflow (splitsAdoptions).
-	sc.InWorld, sc.Usual, sc.realistic, sc.splitsAdoptions = true, true, true, true
+	sc.InWorld, sc.Usual, sc.needsRealisticNetwork, sc.splitsAdoptions = true, true, true, true
 	sc.Shape, sc.Body = Shape{Datacenters: 2, Workers: 2, Clients: 1, Cores: 1}, playUser
 	sc.Vary = func(s *Stage) { s.prepareRun(drawPlan(s.Run, check.Draw(s.Run, "the preset", presets()...))) }
 	return sc
@@ -76,10 +76,10 @@ func generatedRuns() *Scenario {
 		odds[largeData], odds[noLedger] = 6, usualOdds
 		return []preset{{
 			name: "everything", durations: []float64{16, 10, 30}, odds: odds, harshOdds: 4, wideOdds: 2,
-			further: []int{1, 2, 3, 3, 4, 5},
-			targets: []target{usualTarget, usualTarget, troubled, coldStart, deadStep, strictDelay},
-			changes: []userAction{noAction, noAction, setsRate, pausesBriefly, pausesForGood},
-			stops:   []userAction{noAction, noAction, noAction, interrupts, cancels, aborts, aborts},
+			furtherFaults: []int{1, 2, 3, 3, 4, 5},
+			targets:       []target{usualTarget, usualTarget, troubled, coldStart, deadStep, strictDelay},
+			changes:       []userAction{noAction, noAction, setsRate, pausesBriefly, pausesForGood},
+			stops:         []userAction{noAction, noAction, noAction, interrupts, cancels, aborts, aborts},
 		}}
 	})
 }
@@ -101,7 +101,7 @@ func generatedJobFiles() *Scenario {
 		outage := func(name string, fault faultName, models []generate.Model, begins ...float64) preset {
 			p := calm
 			p.name, p.isCalm, p.targets, p.models, p.begins = name, false, nil, models, begins
-			p.first, p.lengths, p.further, p.harshOdds = []faultName{fault}, []float64{5}, []int{0}, 1
+			p.first, p.lengths, p.furtherFaults, p.harshOdds = []faultName{fault}, []float64{5}, []int{0}, 1
 			return p
 		}
 		users := []generate.Model{generate.Users, generate.Spike}
@@ -154,7 +154,7 @@ func generatedWrongClocks() *Scenario {
 	}).drawnFrom(func() []preset {
 		return []preset{{
 			name: "wrong clocks", durations: []float64{10}, odds: map[feature]int{wrongClocks: 1},
-			first: []faultName{clockJumps}, others: []faultName{clockJumps, clockJumps, restarts},
+			first: []faultName{clockJumps}, furtherKinds: []faultName{clockJumps, clockJumps, restarts},
 		}}
 	})
 }
@@ -179,13 +179,13 @@ func generatedMeasurements() *Scenario {
 			first:   []faultName{workerPause}, begins: []float64{12}, lengths: []float64{0.73, 0.73, 3},
 		}, {
 			name: "a suspension", durations: []float64{24}, odds: odds, begins: []float64{3}, lengths: []float64{8},
-			first:   []faultName{suspensions, workerSuspended, workerAndManagerSuspended},
-			further: []int{0, 1}, others: []faultName{managerRestart}, aims: []aim{atItsEnd},
+			first:         []faultName{suspensions, workerSuspended, workerAndManagerSuspended},
+			furtherFaults: []int{0, 1}, furtherKinds: []faultName{managerRestart}, aims: []aim{atItsEnd},
 		}, {
 			name: "a loss after a suspension", durations: durations, odds: odds,
 			begins: []float64{3}, lengths: []float64{8},
 			first: []faultName{gateSuspended, suspensions}, harshOdds: 1,
-			further: []int{1}, others: []faultName{workerLosses},
+			furtherFaults: []int{1}, furtherKinds: []faultName{workerLosses},
 		}}
 	})
 }
@@ -220,7 +220,7 @@ func generatedKeptStops() *Scenario {
 			name: "a stop without a leader", durations: []float64{60}, harshOdds: 1,
 			odds:  map[feature]int{standbyGates: 1, certificates: 2, blockedOutput: 2},
 			first: []faultName{ledgerFails}, begins: []float64{3, 0, 1}, lengths: []float64{50, 30},
-			further: []int{0, 1, 2}, others: []faultName{restarts}, aims: []aim{atItsEnd, atItsEnd, within},
+			furtherFaults: []int{0, 1, 2}, furtherKinds: []faultName{restarts}, aims: []aim{atItsEnd, atItsEnd, within},
 			stops: []userAction{interrupts, cancels, aborts}, actionAims: []aim{within},
 		}
 		paused := preset{
@@ -233,7 +233,7 @@ func generatedKeptStops() *Scenario {
 			name: "a stop of a waiting job", durations: []float64{30}, harshOdds: 1,
 			odds:  map[feature]int{otherJob: 1, spareCores: 0, noLedger: 0},
 			first: []faultName{ledgerFails}, begins: []float64{3}, lengths: []float64{24},
-			further: []int{1}, others: []faultName{gateRestart}, aims: []aim{atItsEnd},
+			furtherFaults: []int{1}, furtherKinds: []faultName{gateRestart}, aims: []aim{atItsEnd},
 			stops: []userAction{cancelsOtherJob}, actionAims: []aim{within},
 		}}
 	})
@@ -248,12 +248,12 @@ const (
 // mildPreset returns a preset whose first outage ends just before it reaches one of the limits in near, or just after.
 func mildPreset(near []limit, faults ...faultName) []preset {
 	return []preset{{
-		name: "mild", durations: []float64{32, 4, 16}, near: near, harshOdds: 5, first: faults, others: faults,
+		name: "mild", durations: []float64{32, 4, 16}, near: near, harshOdds: 5, first: faults, furtherKinds: faults,
 		odds: map[feature]int{
 			standby: 3, standbyGates: 4, noLedger: 3, distance: 2, sequel: 4, twin: 4, spareCores: 1, oneWorkerEach: 2,
 			otherJob: 0, largeData: 0, // Their time in the queue would count toward the limit.
 		},
-		further: []int{0, 0, 1, 2}, aims: []aim{within, within, atItsStart, afterRecovery},
+		furtherFaults: []int{0, 0, 1, 2}, aims: []aim{within, within, atItsStart, afterRecovery},
 	}}
 }
 

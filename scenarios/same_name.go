@@ -30,7 +30,7 @@ func knowsOtherManager(s *Stage, c *worker.Config) {
 // processes with one configuration: a response that is addressed by name would reach only one of them.
 func sameName() *Scenario {
 	shape := shortTimeoutShape(2, 2)
-	shape.Worker = afterWorker(shortWorkerTimeouts, knowsOtherManager)
+	shape.Worker = chainWorker(shortWorkerTimeouts, knowsOtherManager)
 	return &Scenario{
 		ID: "same-name-idle", Family: "fencing and zombies",
 		Line: "a second worker or manager registers under a name in use while no job runs: " +
@@ -80,7 +80,7 @@ func sameName() *Scenario {
 					s.Run.Reached("an earlier worker ended")
 				}
 				s.mustComplete(env, c, []protocol.JobSpec{s.job("j", 20, time.Second)})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

@@ -57,13 +57,13 @@ func (sc *Scenario) possibleSavings() savings {
 	default:
 		possible |= fullRate | fastHeartbeats
 	}
-	return possible &^ sc.needs
+	return possible &^ sc.needsDetails
 }
 
 // drawSavings draws which parts the run leaves out. The default choice leaves out all of them. The scenario's Shape and
 // its jobs may still set their own windows.
 func (s *Stage) drawSavings(sc *Scenario) {
-	if sc.saves == 0 {
+	if sc.omittable == 0 {
 		return
 	}
 	// A run draws one element of kept, the parts that it keeps. All but seven elements, the exceptions, are empty. All
@@ -72,7 +72,7 @@ func (s *Stage) drawSavings(sc *Scenario) {
 	var kept [32]savings
 	exceptions := []savings{idleTail, fineWindows, fullRate, fastHeartbeats, fullSize, allCauses, allSavings}
 	copy(kept[1+choice.HashString(0, sc.ID)%uint64(len(kept)-len(exceptions)):], exceptions)
-	s.saved = sc.saves &^ check.Draw(s.Run, "in full", kept[:]...)
+	s.omitted = sc.omittable &^ check.Draw(s.Run, "in full", kept[:]...)
 	s.audit.WithoutCauses = s.omits(allCauses) // s.audit checks the invariants, and has the gate's settings
 	if s.omits(fineWindows) {
 		s.audit.Gate.Windows.Size, s.audit.Gate.PushInterval = time.Second, time.Second
@@ -82,33 +82,34 @@ func (s *Stage) drawSavings(sc *Scenario) {
 		s.Shape.Manager = func(_ *Stage, _ int, c *manager.Config) {
 			c.Heartbeat, c.Suspected = slowHeartbeat, 5*time.Second
 		}
-		s.Shape.Worker = afterWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) {
+		s.Shape.Worker = chainWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) {
 			c.Heartbeat = slowHeartbeat
 		})
 	}
 }
 
-func (s *Stage) omits(what savings) bool { return s.saved&what != 0 }
+func (s *Stage) omits(what savings) bool { return s.omitted&what != 0 }
 
-// sized returns reduced if the run leaves out fullSize, as most runs do, and otherwise full.
-func sized[T int | time.Duration](s *Stage, full, reduced T) T {
+// fullOrReduced returns reduced if the run leaves out fullSize, as most runs do, and otherwise full.
+func fullOrReduced[T int | time.Duration](s *Stage, full, reduced T) T {
 	if s.omits(fullSize) {
 		return reduced
 	}
 	return full
 }
 
-// narrowJob is Stage.job, but on one core of each datacenter in most runs. It is for scenarios that are about the gate.
-func (s *Stage) narrowJob(name string, rate uint64, duration time.Duration) protocol.JobSpec {
+// oneCoreJob is Stage.job, but on one core of each datacenter in most runs. It is for scenarios that are about the
+// gate.
+func (s *Stage) oneCoreJob(name string, rate uint64, duration time.Duration) protocol.JobSpec {
 	spec := s.job(name, rate, duration)
-	spec.Workflows[0].Cores = uint32(sized(s, s.Shape.Workers, 1))
+	spec.Workflows[0].Cores = uint32(fullOrReduced(s, s.Shape.Workers, 1))
 	return spec
 }
 
-// localJob is narrowJob, but in one datacenter in most runs. It is for scenarios that are about clients or pushes.
-func (s *Stage) localJob(name string, rate uint64, duration time.Duration) protocol.JobSpec {
-	spec := s.narrowJob(name, rate, duration)
-	spec.Datacenters = spec.Datacenters[:sized(s, s.Shape.Datacenters, 1)]
+// oneSiteJob is oneCoreJob, but in one datacenter in most runs. It is for scenarios that are about clients or pushes.
+func (s *Stage) oneSiteJob(name string, rate uint64, duration time.Duration) protocol.JobSpec {
+	spec := s.oneCoreJob(name, rate, duration)
+	spec.Datacenters = spec.Datacenters[:fullOrReduced(s, s.Shape.Datacenters, 1)]
 	return spec
 }
 
@@ -128,16 +129,18 @@ func (s *Stage) lighten(spec *protocol.JobSpec) {
 // removalWait is how long the cluster may take to remove all that it keeps of ended jobs.
 const removalWait = invariant.Retention + 6*time.Second
 
-// waitForRemoval waits until the cluster has removed all state of ended jobs, for at most removalWait.
-func (s *Stage) waitForRemoval(env core.Env) { s.waitForRest(env, removalWait) }
+// waitForJobCleanup waits until the cluster has removed all state of ended jobs, for at most removalWait.
+func (s *Stage) waitForJobCleanup(env core.Env) { s.waitUntilIdle(env, removalWait) }
 
-// waitForStrays is like waitForRemoval, but waits longer, because the message that ends a job may have been lost. Load
-// that still runs afterwards is stray: it should have stopped.
-func (s *Stage) waitForStrays(env core.Env) { s.waitForRest(env, s.audit.SettleTime()+removalWait) }
+// waitUntilLoadStops is like waitForJobCleanup, but waits longer, because the message that ends a job may have been
+// lost. Load that still runs afterwards is stray: it should have stopped.
+func (s *Stage) waitUntilLoadStops(env core.Env) {
+	s.waitUntilIdle(env, s.audit.SettleTime()+removalWait)
+}
 
-// waitForRest waits for d or, in most runs, only until the cluster is at rest: all nodes have removed their jobs. If a
-// node keeps a job, or works on it, the run continues until an invariant fails.
-func (s *Stage) waitForRest(env core.Env, d time.Duration) {
+// waitUntilIdle waits for d or, in most runs, only until the cluster is at rest: all nodes have removed their jobs. If
+// a node keeps a job, or works on it, the run continues until an invariant fails.
+func (s *Stage) waitUntilIdle(env core.Env, d time.Duration) {
 	const poll = 250 * time.Millisecond
 	if !s.omits(idleTail) {
 		s.sleep(env, d)

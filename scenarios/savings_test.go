@@ -25,7 +25,7 @@ func runOneJob(sc Scenario, after func(*Stage)) explore.Outcome {
 		s.Client(0, func(env core.Env, c *client.Client) {
 			s.run(env, c, s.job("j", 20, time.Second))
 			after(s)
-			s.waitForStrays(env)
+			s.waitUntilLoadStops(env)
 		})
 	}
 	return check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, sc.Play)
@@ -35,7 +35,7 @@ func runOneJob(sc Scenario, after func(*Stage)) explore.Outcome {
 // ends as soon as the cluster is at rest.
 func TestARunWithoutTheIdleTailEndsOnceTheClusterIsIdle(t *testing.T) {
 	nothing := func(*Stage) {}
-	full, short := runOneJob(Scenario{}, nothing), runOneJob(Scenario{saves: idleTail}, nothing)
+	full, short := runOneJob(Scenario{}, nothing), runOneJob(Scenario{omittable: idleTail}, nothing)
 	require.Nil(t, short.Failure)
 	// Virtual is the virtual time that a run took.
 	assert.Greater(t, short.Virtual, time.Second+invariant.Retention, "the run lasts until the job is removed")
@@ -45,13 +45,13 @@ func TestARunWithoutTheIdleTailEndsOnceTheClusterIsIdle(t *testing.T) {
 		"a packet is held": func(s *Stage) { s.World.Hold(sim.Link{From: topo.Worker(0, 0), To: topo.Manager(0)}) },
 		"a node is paused": func(s *Stage) { s.World.AddNode("without-jobs", func(core.Env) {}).Pause() },
 	} {
-		assert.Greater(t, runOneJob(Scenario{saves: idleTail}, disturb).Virtual, removalWait, name)
+		assert.Greater(t, runOneJob(Scenario{omittable: idleTail}, disturb).Virtual, removalWait, name)
 	}
 }
 
 func TestARunThatMayEndEarlyStillFindsAJobThatIsNeverForgotten(t *testing.T) {
 	keeps := func(_ *Stage, _ int, c *manager.Config) { c.Retention = time.Hour }
-	outcome := runOneJob(Scenario{saves: idleTail, Shape: Shape{Manager: keeps}}, func(*Stage) {})
+	outcome := runOneJob(Scenario{omittable: idleTail, Shape: Shape{Manager: keeps}}, func(*Stage) {})
 	require.NotNil(t, outcome.Failure)
 	assert.Equal(t, invariant.NoResidue, outcome.Failure.Key)
 }
@@ -61,7 +61,7 @@ func TestEachPartThatRunsMayLeaveOutIsKeptInSomeRuns(t *testing.T) {
 		runs := map[string]int{}
 		for seed := range uint64(1000) {
 			outcome := check.Execute(check.Settings{Chooser: choice.NewSeeded(seed)}, func(r *check.Run) {
-				newStage(r, Shape{}, nil).drawSavings(&Scenario{ID: id, saves: allSavings})
+				newStage(r, Shape{}, nil).drawSavings(&Scenario{ID: id, omittable: allSavings})
 			})
 			runs[outcome.Config[0].Value]++
 		}

@@ -36,14 +36,14 @@ type Scenario struct {
 	// DataRaces has Play set sim.Config.DataRaces. It is false in the catalog.
 	DataRaces bool
 
-	realistic       bool // the scenario cannot run without a realistic network
-	noSwarm         bool // every run enables all kinds of Faults; otherwise each is enabled in half the runs
-	watchesValues   bool // a quarter of the runs check that published values do not change, which is slow
-	splitsAdoptions bool // in half of the runs, a manager adopts a job in one message for each workflow
+	needsRealisticNetwork bool // the scenario cannot run without a realistic network
+	allFaultKinds         bool // every run enables all kinds of Faults; otherwise each is enabled in half the runs
+	watchesValues         bool // a quarter of the runs check that published values do not change, which is slow
+	splitsAdoptions       bool // in half of the runs, a manager adopts a job in one message for each workflow
 	// ignoresRules turns off core.Rules, which would fail the run before the scenario's symptom shows.
 	ignoresRules bool
-	needs        savings // the costly details, such as short windows, that its bugs need and no run may leave out
-	saves        savings // the details that most runs leave out to save time; none for a scenario outside the catalog
+	needsDetails savings // the costly details, such as short windows, that its bugs need and no run may leave out
+	omittable    savings // the details that most runs leave out to save time; none for a scenario outside the catalog
 }
 
 // Shape describes a cluster: the number of nodes of each role, the behavior of their target, and constants that
@@ -92,11 +92,11 @@ func (sc *Scenario) Play(r *check.Run) {
 	config.IgnoreRules = sc.ignoresRules || sc.DataRaces // The rules of the roles keep their state without locks.
 	config.DataRaces, config.IgnoreDataRaces, config.IsTestCode = sc.DataRaces, !sc.DataRaces, isTestCode
 	// The default choice is the simple network of released versions, so that their failure files replay unchanged.
-	config.Network.Realistic = sc.realistic ||
+	config.Network.Realistic = sc.needsRealisticNetwork ||
 		check.Draw(r, "the network is realistic", append([]bool{false}, slices.Repeat([]bool{true}, 31)...)...)
 	world := r.World(config)
 	s := newSimulatedStage(r, sc, world)
-	s.mayHang = isGenerated
+	s.diskMayHang = isGenerated
 	s.drawSavings(sc)
 	s.endBySettling()
 	sc.start(s)
@@ -142,7 +142,7 @@ func (sc *Scenario) faults(s *Stage) sim.Faults {
 	f := sim.Faults{
 		Kinds: sc.Faults, StartAfter: sc.FaultsFrom, Until: sc.FaultsUntil,
 		// Without its only kind of fault, a run would miss what the scenario is about.
-		NoSwarm: sc.noSwarm || len(sc.Faults) == 1,
+		NoSwarm: sc.allFaultKinds || len(sc.Faults) == 1,
 		Nodes: map[sim.FaultKind][]string{
 			sim.FaultCrash: workers, sim.FaultCrashForGood: workers, sim.FaultStop: workers, sim.FaultVanish: workers,
 		},

@@ -52,7 +52,7 @@ func TestScenarios(t *testing.T) {
 	// Some states are reached in only one run of 70. Each change of the code draws new schedules, so Further, the
 	// maximum of extra runs to reach them, is high enough that a suite does not miss these states by chance. TwinEvery
 	// runs every nth seed twice, to check determinism; -1 means never.
-	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches(), Probed: probed()}
+	o := simtest.Options{Seeds: 3, Further: 1024, Rare: scenarios.RareBranches(), Probed: probedSeeds()}
 	if !isSet("sim.seeds") {
 		o.TwinEvery = need.Of(-1, 64) // At the level quick, TestRunsAreDeterministic checks determinism.
 	}
@@ -65,12 +65,12 @@ func searchDataRaces(t *testing.T) {
 		s.DataRaces = true
 		suite = append(suite, simtest.Scenario{Name: s.ID, Body: s.Play})
 	}
-	simtest.Budget(t, simtest.Options{Seeds: 1, TwinEvery: -1, Parallel: 1, Probed: probed()}, suite)
+	simtest.Budget(t, simtest.Options{Seeds: 1, TwinEvery: -1, Parallel: 1, Probed: probedSeeds()}, suite)
 }
 
-// probed returns Options.Probed, the number of seeds that are checked for real timers and stray goroutines. Only the
-// nightly run does that, because simvet checks the scenarios' code on every change.
-func probed() int { return need.AtFull(-1, 1) }
+// probedSeeds returns Options.Probed, the number of seeds that are checked for real timers and stray goroutines. Only
+// the nightly run does that, because simvet checks the scenarios' code on every change.
+func probedSeeds() int { return need.AtFull(-1, 1) }
 
 // quickSeeds returns the number of schedules of each scenario at the level quick. A scenario gets enough schedules to
 // find its mutants from the default base seed, if that is cheap. It gets more as long as each further schedule is
@@ -141,7 +141,7 @@ func TestRunsAreDeterministic(t *testing.T) {
 	}
 	for _, s := range scenarios.All() {
 		if s.ID == "everything" || s.ID == "generated-calls" {
-			o := simtest.Options{Scenario: s.ID, Seeds: 4, TwinEvery: 1, Probed: probed()}
+			o := simtest.Options{Scenario: s.ID, Seeds: 4, TwinEvery: 1, Probed: probedSeeds()}
 			t.Run(s.ID, func(t *testing.T) { simtest.CheckWith(t, o, s.Play) })
 		}
 	}

@@ -49,12 +49,12 @@ func threeJobsEach(change func(*Stage, *protocol.JobSpec)) func(*Stage) {
 			s.Client(i, func(env core.Env, c *client.Client) {
 				specs := make([]protocol.JobSpec, 3)
 				for n := range specs {
-					specs[n] = s.job("j-"+number(i)+"-"+number(n), 20, time.Second)
+					specs[n] = s.job("j-"+oneBased(i)+"-"+oneBased(n), 20, time.Second)
 					specs[n].Deadline = time.Minute
 					change(s, &specs[n])
 				}
 				s.runTogether(env, c, specs)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		}
 	}
@@ -92,11 +92,11 @@ func lateWorker() *Scenario {
 				}
 				s.runTogether(env, c, []protocol.JobSpec{s.job("small", 20, time.Second)})
 				s.bootLateWorker()
-				s.await(env, sessions, longEnough)
+				s.await(env, sessions, maxJobWait)
 				if s.audit.Ran(lateWorkerName) {
 					s.Run.Reached("a late worker ran load")
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -132,7 +132,7 @@ func waitsWithASplit() *Scenario {
 		Shape: Shape{
 			Datacenters: 2, Workers: 1, Clients: 1, Cores: 1, Manager: shortTimeouts,
 			// A final entry that overtakes an earlier entry must be resent before the deadline.
-			Worker: afterWorker(shortWorkerTimeouts, shortResend),
+			Worker: chainWorker(shortWorkerTimeouts, shortResend),
 		},
 		Invariants: []string{invariant.Liveness},
 		Sometimes:  []string{"a start waited for room"},

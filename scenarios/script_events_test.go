@@ -42,13 +42,13 @@ func (s *script) observe(o check.Observation) {
 	}
 }
 
-// begin prepares for another command. Facts that run-until has not checked yet remain available to it.
-func (f *facts) begin() { f.wanted, f.matched = "", false }
+// resetWanted prepares for another command. Facts that run-until has not checked yet remain available to it.
+func (f *facts) resetWanted() { f.wanted, f.matched = "", false }
 
 // look searches the facts that were not checked yet for the wanted one.
 func (f *facts) look(s *script) bool {
 	for f.looked < len(f.noted) && !f.matched {
-		f.matched = strings.Contains(s.named(f.noted[f.looked].text), f.wanted)
+		f.matched = strings.Contains(s.withJobNames(f.noted[f.looked].text), f.wanted)
 		f.looked++
 	}
 	return f.matched
@@ -56,7 +56,7 @@ func (f *facts) look(s *script) bool {
 
 // runFor runs the World for some time.
 func (s *script) runFor(d *datadriven.TestData) (string, error) {
-	length, err := time.ParseDuration(words(d))
+	length, err := time.ParseDuration(argumentText(d))
 	if err != nil {
 		return "", err
 	}
@@ -71,7 +71,7 @@ const maxWait = 2 * time.Minute
 // runUntil runs the World until a fact with some text is noted. Facts since the last run-until or run-for count,
 // too.
 func (s *script) runUntil(d *datadriven.TestData) (string, error) {
-	s.facts.wanted = words(d)
+	s.facts.wanted = argumentText(d)
 	if !s.facts.look(s) {
 		_ = s.facts.matchedSignal.Wait(s.env.Context(), maxWait)
 	}
@@ -91,10 +91,10 @@ func (s *script) showTime(*datadriven.TestData) (string, error) {
 func (s *script) events(d *datadriven.TestData) (string, error) {
 	var shown, wanted []string
 	if len(d.CmdArgs) > 0 {
-		wanted = strings.Split(words(d), ", ")
+		wanted = strings.Split(argumentText(d), ", ")
 	}
 	for _, f := range s.facts.noted[s.facts.shown:] {
-		text := s.named(f.text)
+		text := s.withJobNames(f.text)
 		if wanted == nil && f.matters ||
 			slices.ContainsFunc(wanted, func(part string) bool { return strings.Contains(text, part) }) {
 			shown = append(shown, text)

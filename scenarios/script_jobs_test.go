@@ -20,8 +20,8 @@ type scriptJob struct {
 	session  *client.Session
 }
 
-// named replaces the ids of jobs with their names.
-func (s *script) named(text string) string {
+// withJobNames replaces the ids of jobs with their names.
+func (s *script) withJobNames(text string) string {
 	for _, j := range s.jobs {
 		text = strings.ReplaceAll(text, j.id, j.name)
 	}
@@ -29,19 +29,19 @@ func (s *script) named(text string) string {
 }
 
 func (s *script) job(d *datadriven.TestData) (scriptJob, error) {
-	at := slices.IndexFunc(s.jobs, func(j scriptJob) bool { return j.name == words(d) })
+	at := slices.IndexFunc(s.jobs, func(j scriptJob) bool { return j.name == argumentText(d) })
 	if at < 0 {
-		return scriptJob{}, fmt.Errorf("%q was not submitted", words(d))
+		return scriptJob{}, fmt.Errorf("%q was not submitted", argumentText(d))
 	}
 	return s.jobs[at], nil
 }
 
-// submits submits a job with one workflow, wf, or with those below the command, one a line:
+// submitNamed submits a job with one workflow, wf, or with those below the command, one a line:
 //
 //	submit NAME rate=20 for=2s [cores=N] [target=URL] [datacenters=(dc-a,dc-b)] [priority=N] [policy=P]
 //	       [share] [deadline=D] [wait=D] [stuck=D] [extensions=N] [extension=D]
 //	WORKFLOW [rate=N] [for=D] [cores=N] [target=URL] [after=(W,W)]
-func (s *script) submits(d *datadriven.TestData) (string, error) {
+func (s *script) submitNamed(d *datadriven.TestData) (string, error) {
 	if len(d.CmdArgs) == 0 {
 		return "", fmt.Errorf("a job has a name")
 	}
@@ -201,8 +201,9 @@ func (s *script) showStatus(d *datadriven.TestData) (string, error) {
 	return text, nil
 }
 
-// ofResult returns a script command that shows a part of a job's final result, as the job's client has received it.
-func ofResult(show func(*protocol.JobResult) string) func(*script, *datadriven.TestData) (string, error) {
+// resultCommand returns a script command that shows a part of a job's final result, as the job's client has received
+// it.
+func resultCommand(show func(*protocol.JobResult) string) func(*script, *datadriven.TestData) (string, error) {
 	return func(s *script, d *datadriven.TestData) (string, error) {
 		j, err := s.job(d)
 		// The session's Books accumulate the pushes that the client has received.

@@ -16,7 +16,7 @@ import (
 // node returns the node that a command names. This file has the commands with which a test script disturbs nodes and
 // the network.
 func (s *script) node(d *datadriven.TestData) (*sim.Node, error) {
-	name := words(d)
+	name := argumentText(d)
 	node := s.World.Node(name)
 	if node == nil || name == topo.Client(0) {
 		return nil, fmt.Errorf("%s is no node that a script may disturb", name)
@@ -24,8 +24,8 @@ func (s *script) node(d *datadriven.TestData) (*sim.Node, error) {
 	return node, nil
 }
 
-// then calls f with the node that a command names.
-func (s *script) then(d *datadriven.TestData, f func(*sim.Node)) (string, error) {
+// withNode calls f with the node that a command names.
+func (s *script) withNode(d *datadriven.TestData, f func(*sim.Node)) (string, error) {
 	node, err := s.node(d)
 	if err == nil {
 		f(node)
@@ -33,21 +33,27 @@ func (s *script) then(d *datadriven.TestData, f func(*sim.Node)) (string, error)
 	return "", err
 }
 
-func (s *script) crash(d *datadriven.TestData) (string, error) { return s.then(d, (*sim.Node).Crash) }
-
-func (s *script) restart(d *datadriven.TestData) (string, error) {
-	return s.then(d, (*sim.Node).Restart)
+func (s *script) crash(d *datadriven.TestData) (string, error) {
+	return s.withNode(d, (*sim.Node).Crash)
 }
 
-func (s *script) stop(d *datadriven.TestData) (string, error) { return s.then(d, (*sim.Node).Stop) }
+func (s *script) restart(d *datadriven.TestData) (string, error) {
+	return s.withNode(d, (*sim.Node).Restart)
+}
 
-func (s *script) pause(d *datadriven.TestData) (string, error) { return s.then(d, (*sim.Node).Pause) }
+func (s *script) stop(d *datadriven.TestData) (string, error) { return s.withNode(d, (*sim.Node).Stop) }
 
-func (s *script) resume(d *datadriven.TestData) (string, error) { return s.then(d, (*sim.Node).Resume) }
+func (s *script) pause(d *datadriven.TestData) (string, error) {
+	return s.withNode(d, (*sim.Node).Pause)
+}
+
+func (s *script) resume(d *datadriven.TestData) (string, error) {
+	return s.withNode(d, (*sim.Node).Resume)
+}
 
 // duplicate boots another process under a worker's name: "duplicate w-a1".
 func (s *script) duplicate(d *datadriven.TestData) (string, error) {
-	return s.then(d, func(node *sim.Node) {
+	return s.withNode(d, func(node *sim.Node) {
 		dc, other := int(node.Name()[len("w-")]-'a'), node.Name()+"-duplicate"
 		s.Host.Boot(other, func(env core.Env) { s.cluster.RunWorker(env, dc, other, node.Name()) })
 		s.World.SetPeerName(s.World.Node(other), node.Name())
@@ -70,23 +76,23 @@ func (s *script) partition(d *datadriven.TestData) (string, error) {
 		return "", fmt.Errorf("a partition has two sides")
 	}
 	s.World.Partition(sides[0], sides[1])
-	s.cut = true
+	s.partitioned = true
 	return "", nil
 }
 
 func (s *script) heal(*datadriven.TestData) (string, error) {
 	s.World.Heal()
-	s.cut = false
+	s.partitioned = false
 	return "", nil
 }
 
-// press fills a manager's load gauge so far that the manager reaches a backpressure level: "pressure m-a REJECT".
-func (s *script) press(d *datadriven.TestData) (string, error) {
+// setPressure fills a manager's load gauge so far that the manager reaches a backpressure level: "pressure m-a REJECT".
+func (s *script) setPressure(d *datadriven.TestData) (string, error) {
 	fills := map[string]float64{
 		backpressure.None.String(): 0, backpressure.Throttle.String(): 0.75,
 		backpressure.Batch.String(): 0.9, backpressure.Reject.String(): 1,
 	}
-	name, level, _ := strings.Cut(words(d), " ")
+	name, level, _ := strings.Cut(argumentText(d), " ")
 	fill, known := fills[level]
 	isManager := slices.ContainsFunc(s.World.Nodes(), func(n *sim.Node) bool {
 		return n.Name() == name && strings.HasPrefix(name, "m-")

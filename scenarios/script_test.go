@@ -70,13 +70,13 @@ func TestScriptIsCheckedByTheInvariants(t *testing.T) {
 // commands the World stands still.
 type script struct {
 	*Stage
-	env    core.Env
-	client *client.Client
-	jobs   []scriptJob
-	fills  map[string]float64 // by manager: its Config.ExtraFill, 0 to 1, which the command pressure sets
-	facts  facts              // the events that the nodes have recorded
-	cut    bool               // some nodes cannot reach others
-	mild   bool               // the jobs must have the same results as without the script's faults
+	env         core.Env
+	client      *client.Client
+	jobs        []scriptJob
+	fills       map[string]float64 // by manager: its Config.ExtraFill, 0 to 1, which the command pressure sets
+	facts       facts              // the events that the nodes have recorded
+	partitioned bool               // some nodes cannot reach others
+	mild        bool               // the jobs must have the same results as without the script's faults
 }
 
 // verb is a command. It returns its output; empty output is shown as ok.
@@ -84,11 +84,11 @@ type verb func(*script, *datadriven.TestData) (string, error)
 
 // verbs are the commands, by name.
 var verbs = map[string]verb{
-	"submit": (*script).submits, "cancel": (*script).cancelJob, "status": (*script).showStatus,
-	"accounting": ofResult(showAccounting), "windows": ofResult(showUnwindowed),
+	"submit": (*script).submitNamed, "cancel": (*script).cancelJob, "status": (*script).showStatus,
+	"accounting": resultCommand(showAccounting), "windows": resultCommand(showUnwindowed),
 	"run-for": (*script).runFor, "run-until": (*script).runUntil,
 	"events": (*script).events, "time": (*script).showTime,
-	"partition": (*script).partition, "heal": (*script).heal, "pressure": (*script).press,
+	"partition": (*script).partition, "heal": (*script).heal, "pressure": (*script).setPressure,
 	"crash": (*script).crash, "restart": (*script).restart, "stop": (*script).stop,
 	"duplicate": (*script).duplicate,
 	"pause":     (*script).pause, "resume": (*script).resume,
@@ -165,7 +165,7 @@ func (p *play) cluster(t *testing.T, d *datadriven.TestData) string {
 	}
 	if disks > 0 { // the gate keeps its jobs on a disk
 		// A patient worker keeps its unacknowledged entries for longer than an outage of the gate lasts.
-		shape.Disk, shape.Worker = &memory.Faults{}, patientWorker
+		shape.Disk, shape.Worker = &memory.Faults{}, longWorkerRetention
 	}
 	shape.Cores = uint32(cores)
 	shape.Manager = func(_ *Stage, dc int, c *manager.Config) {
@@ -200,21 +200,21 @@ func (s *script) run(do verb, d *datadriven.TestData) string {
 	if do == nil {
 		return fmt.Sprintf("there is no command %s\n", d.Cmd)
 	}
-	s.facts.begin()
+	s.facts.resetWanted()
 	shown, err := do(s, d)
 	switch {
 	case err != nil:
-		return fmt.Sprintf("error: %s\n", s.named(err.Error()))
+		return fmt.Sprintf("error: %s\n", s.withJobNames(err.Error()))
 	case shown == "":
 		return "ok\n"
 	}
-	return strings.TrimRight(s.named(shown), "\n") + "\n"
+	return strings.TrimRight(s.withJobNames(shown), "\n") + "\n"
 }
 
 // disturb records until when some node is down, paused or unreachable. The invariants that limit durations allow for
 // that time.
 func (s *script) disturb() {
-	disturbed := s.cut
+	disturbed := s.partitioned
 	for _, node := range s.World.Nodes() {
 		disturbed = disturbed || !node.Up() || node.Paused()
 	}
@@ -228,8 +228,8 @@ func (s *script) disturb() {
 // muchLater stands for the end of an outage that still lasts.
 const muchLater = 1000 * time.Hour
 
-// words returns the arguments of a command as they are written.
-func words(d *datadriven.TestData) string {
+// argumentText returns the arguments of a command as they are written.
+func argumentText(d *datadriven.TestData) string {
 	var all []string
 	for _, arg := range d.CmdArgs {
 		all = append(all, arg.String())

@@ -52,7 +52,7 @@ func attachesAtTheNewest() *Scenario {
 		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 2, Cores: 1},
 		Invariants: []string{invariant.ClientOrder, invariant.PushLog},
 		Sometimes:  []string{"a session began in the middle"},
-		Vary:       func(s *Stage) { s.keepFor(time.Minute) },
+		Vary:       func(s *Stage) { s.setRetention(time.Minute) },
 		Body: func(s *Stage) {
 			var newest uint64
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -62,10 +62,10 @@ func attachesAtTheNewest() *Scenario {
 				s.sleep(env, time.Second)
 				newest = queued.Books().Pushes
 				s.shareJobID(queued.Job())
-				s.await(env, queued, longEnough)
+				s.await(env, queued, maxJobWait)
 				queued.Close()
 				again := s.attach(c, queued.Job(), 0)
-				if _, ok := s.await(env, again, longEnough); !ok || again.Books().Pushes != queued.Books().Pushes {
+				if _, ok := s.await(env, again, maxJobWait); !ok || again.Books().Pushes != queued.Books().Pushes {
 					s.Run.Errorf("a second session has %d of %d pushes", again.Books().Pushes, queued.Books().Pushes)
 				}
 			})
@@ -77,7 +77,7 @@ func attachesAtTheNewest() *Scenario {
 				}
 				ahead.Close()
 				session := s.attach(c, job, newest)
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 				if books := session.Books(); books.From != newest+1 || c.Attach(job, 0) != session {
 					s.Run.Errorf("a session after push %d begins with %d, or is not the only one", newest, books.From)
 				}
@@ -133,7 +133,7 @@ func longSession() *Scenario {
 					s.sleep(env, 3*time.Second)
 					s.audit.Model.CheckSoFar(session)
 				}
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 			})
 		},
 	}
@@ -155,7 +155,7 @@ func gateForgetsAll() *Scenario {
 func (s *Stage) loseJobWithGate(env core.Env, c *client.Client) {
 	session := s.mustSubmit(env, c, s.job("lost", 10, time.Minute))
 	s.sleep(env, 2*time.Second)
-	s.disturb(env, func() { s.crashFor(env, topo.Gate, check.Draw(s.Run, "it is down for", 0, 2*time.Second)) })
+	s.runFaults(env, func() { s.crashFor(env, topo.Gate, check.Draw(s.Run, "it is down for", 0, 2*time.Second)) })
 	result, err := session.Wait(env.Context())
 	if !errors.Is(err, client.ErrNotFinished) || result.State != protocol.JobRunning ||
 		result.Books.Sum.Applied.Sent() == 0 {
@@ -187,7 +187,7 @@ func sessionIsRefused() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.mustSubmit(env, c, s.job("j", 4, 18*time.Second))
 				s.sleep(env, time.Second)
-				s.disturb(env, func() { s.failLedger(env, 12*time.Second) }, func() {
+				s.runFaults(env, func() { s.failLedger(env, 12*time.Second) }, func() {
 					s.sleep(env, 11*time.Second)
 					if err := session.Refusal(); !errors.Is(err, rpc.Busy) || session.Silent() < 9*time.Second {
 						s.Run.Errorf("the session has the refusal %v, and is silent for %v", err, session.Silent())

@@ -31,14 +31,14 @@ func severalGates() []*Scenario {
 // shortLease configures a lease of 2 s, so that another gate takes over soon. It also keeps ended jobs for long enough
 // that a client which was cut off still gets its result.
 func shortLease(c *gate.Config) {
-	longMemory(c)
+	longRetention(c)
 	c.Lease = 2 * time.Second
 }
 
 // threeGates is a cluster with three gates.
 func threeGates(datacenters int) Shape {
 	return Shape{
-		Gates: 3, Datacenters: datacenters, Workers: 2, Clients: 1, Cores: 2, Gate: shortLease, Worker: patientWorker,
+		Gates: 3, Datacenters: datacenters, Workers: 2, Clients: 1, Cores: 2, Gate: shortLease, Worker: longWorkerRetention,
 	}
 }
 
@@ -48,20 +48,20 @@ func gatesCrashInTakeover() *Scenario {
 		ID: "gates-crash-in-takeover", Family: severalGatesFamily, InWorld: true,
 		Line: "a gate crashes while it takes over from one that has crashed, before it has stored anything: " +
 			"the next one continues the job, and every request counts once",
-		Shape:      threeGates(2),
-		needs:      fineWindows, // most runs save time with longer windows; these must not
-		Invariants: []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
+		Shape:        threeGates(2),
+		needsDetails: fineWindows, // most runs save time with longer windows; these must not
+		Invariants:   []string{invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a gate was replaced during its takeover",
 		},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				session := s.mustSubmit(env, c, s.localJob("j", 30, 12*time.Second))
+				session := s.mustSubmit(env, c, s.oneSiteJob("j", 30, 12*time.Second))
 				s.sleep(env, check.Draw(s.Run, "the first gate crashes after", time.Second, 0, 3*time.Second))
 				for n := range check.Draw(s.Run, "gates that crash", 2, 3, 4) {
 					if n > 0 {
 						s.awaitTakeover(env)
-						s.sleep(env, check.Draw(s.Run, "takeover "+number(n-1)+" lasts", 0, time.Millisecond,
+						s.sleep(env, check.Draw(s.Run, "takeover "+oneBased(n-1)+" lasts", 0, time.Millisecond,
 							2*time.Millisecond, 5*time.Millisecond, 20*time.Millisecond, 300*time.Millisecond))
 					}
 					gate := s.World.Node(s.audit.Leader().Node)
@@ -72,7 +72,7 @@ func gatesCrashInTakeover() *Scenario {
 					})
 				}
 				s.awaitCompleted(env, session)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -93,15 +93,15 @@ func gatesPause() *Scenario {
 		Shape:      threeGates(1),
 		Faults:     []sim.FaultKind{sim.FaultPause, sim.FaultSteadyDrift, sim.FaultSlowCPU},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 14 * time.Second,
-		Aim:   onlyGates(4),
-		needs: fineWindows,
+		Aim:          onlyGates(4),
+		needsDetails: fineWindows,
 		Invariants: []string{
 			invariant.SingleOwner, invariant.Conservation, invariant.Once, invariant.ClientOrder,
 			invariant.JobRegistry,
 		},
 		Sometimes: []string{"a job was COMPLETED", "a restarted gate continued a job"},
 		Body: allComplete(func(s *Stage) []protocol.JobSpec {
-			return []protocol.JobSpec{s.narrowJob("j", 30, 12*time.Second)}
+			return []protocol.JobSpec{s.oneCoreJob("j", 30, 12*time.Second)}
 		}),
 	}
 }
@@ -119,7 +119,7 @@ func gateAndManagerDie() *Scenario {
 	shape := threeGates(1)
 	shape.Standbys = 1
 	shape.Gate = func(c *gate.Config) {
-		longMemory(c)
+		longRetention(c)
 		c.Lease = 6 * time.Second
 	}
 	return &Scenario{
@@ -139,9 +139,9 @@ func gateAndManagerDie() *Scenario {
 				session := s.mustSubmit(env, c, s.job("j", 4, down))
 				s.awaitLoad(env, c, session.Job())
 				s.sleep(env, time.Second+time.Duration(env.Rand().Int64N(int64(2*time.Second))))
-				s.disturb(env, func() { s.crashFor(env, s.audit.Leader().Node, down) },
+				s.runFaults(env, func() { s.crashFor(env, s.audit.Leader().Node, down) },
 					func() { s.crashFor(env, manager, down) })
-				if result, ok := s.await(env, session, longEnough); ok && len(result.Lost) > 0 {
+				if result, ok := s.await(env, session, maxJobWait); ok && len(result.Lost) > 0 {
 					s.Run.Unreachable("load has stopped during two failovers", "%s", result.Lost[0].Why)
 				}
 			})

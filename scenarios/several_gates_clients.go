@@ -46,12 +46,12 @@ func gatesOneSubmission() *Scenario {
 					for n := range rounds {
 						s.sleep(env, interval*time.Duration(n)+time.Second-s.World.Now())
 						if i == 0 {
-							env.Go("fault", func() { s.failLeader(env, "round "+number(n)) })
+							env.Go("fault", func() { s.failLeader(env, "round "+oneBased(n)) })
 						} else {
-							s.sleep(env, check.Draw(s.Run, "the second submission "+number(n)+" comes after",
+							s.sleep(env, check.Draw(s.Run, "the second submission "+oneBased(n)+" comes after",
 								0, 5*time.Millisecond, 50*time.Millisecond, time.Second))
 						}
-						s.submitSame(env, c, jobs, "j-"+number(n))
+						s.submitSame(env, c, jobs, "j-"+oneBased(n))
 					}
 				})
 			}
@@ -123,6 +123,6 @@ func gatesJobRegistry() *Scenario {
 			"a forgotten job was asked for",
 			"a restarted gate continued a job", "a restarted gate had a result",
 		},
-		Body: atOnce(2*time.Second, "status", "submit", "list", "status", "cancel", "list"),
+		Body: repeatOperations(2*time.Second, "status", "submit", "list", "status", "cancel", "list"),
 	}
 }

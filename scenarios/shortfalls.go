@@ -17,12 +17,12 @@ import (
 
 const shortfallFamily = "jobs that cannot run everywhere"
 
-// shortfalls returns the scenarios in which a job cannot complete, and must say why.
+// incompleteJobs returns the scenarios in which a job cannot complete, and must say why.
 //
 // In a Scenario, InWorld says that it runs only in the simulator, and Usual that its runs take no rare branches. Line
 // is its description, and Sometimes has the coverage states that it must reach. The Books of a result compare the
 // planned arrivals with what was counted.
-func shortfalls() []*Scenario {
+func incompleteJobs() []*Scenario {
 	return []*Scenario{
 		unknownEngine(), lastEntriesAreLost(),
 		stopOvertakesRun(), successorMissesAPause(),
@@ -103,7 +103,7 @@ func stopOvertakesRun() *Scenario {
 		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 1},
 		Invariants: []string{invariant.NoStrayLoad},
 		Sometimes:  []string{"a job was CANCELLED"},
-		Vary:       func(s *Stage) { s.keepFor(time.Minute) },
+		Vary:       func(s *Stage) { s.setRetention(time.Minute) },
 		Body: func(s *Stage) {
 			s.World.AddRule("late requests to run", func(p sim.Packet) sim.Verdict {
 				if p.Class == core.Normal && p.Link.To == topo.Worker(0, 0) {
@@ -115,7 +115,7 @@ func stopOvertakesRun() *Scenario {
 				session := s.mustSubmit(env, c, s.job("j", 10, 8*time.Second))
 				s.sleep(env, time.Second)
 				s.cancelUntilAnswered(env, c, session.Job())
-				result, _ := s.await(env, session, longEnough)
+				result, _ := s.await(env, session, maxJobWait)
 				// Released is the number of requests that the workers have really sent.
 				if sent := s.audit.Released(); sent+result.Books.Sum.Unknown+result.Books.Sum.Missing > 0 {
 					s.Run.Errorf("%d requests were sent, and the job has %+v", sent, result.Books.Sum)
@@ -138,12 +138,12 @@ func successorMissesAPause() *Scenario {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				session := s.mustSubmit(env, c, s.job("j", 8, 20*time.Second))
 				s.sleep(env, time.Second)
-				s.disturb(env, s.World.Node(topo.Worker(0, 0)).Crash)
+				s.runFaults(env, s.World.Node(topo.Worker(0, 0)).Crash)
 				s.sleep(env, 3*time.Second)
 				_, _ = s.audit.Model.Change(env.Context(), c, protocol.Change{Job: session.Job(), Action: load.Pause})
 				s.sleep(env, check.Draw(s.Run, "it is cancelled after", 2*time.Second, 0))
 				s.cancelUntilAnswered(env, c, session.Job())
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 			})
 		},
 	}

@@ -80,7 +80,7 @@ func workerLeaves() *Scenario {
 					s.job("long", 20, 10*time.Second), s.job("short", 20, time.Second),
 				})
 				s.runTogether(env, c, []protocol.JobSpec{s.job("next", 20, time.Second)})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -136,8 +136,8 @@ func workerLeavesWithEntries() *Scenario {
 					return sim.DropPacket()
 				})
 				s.World.Node(leaving).Stop()
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
+				s.await(env, session, maxJobWait)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -163,8 +163,8 @@ func gateLeaves() *Scenario {
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
-					long := s.job("long-"+number(i), 20, 12*time.Second)
-					short := s.job("short-"+number(i), 20, time.Second)
+					long := s.job("long-"+oneBased(i), 20, 12*time.Second)
+					short := s.job("short-"+oneBased(i), 20, time.Second)
 					var sessions []*client.Session
 					for _, spec := range []protocol.JobSpec{long, short} {
 						if session, err := s.submit(env, c, spec); err == nil {
@@ -181,7 +181,7 @@ func gateLeaves() *Scenario {
 					for _, session := range sessions {
 						s.awaitAny(env, session)
 					}
-					s.waitForRemoval(env)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -200,7 +200,7 @@ func (s *Stage) refusedByLeaving(env core.Env, c *client.Client) {
 
 // awaitAny waits for a job's result, or for the notice that the job is unknown.
 func (s *Stage) awaitAny(env core.Env, session *client.Session) {
-	ctx, cancel := env.WithTimeout(env.Context(), longEnough)
+	ctx, cancel := env.WithTimeout(env.Context(), maxJobWait)
 	defer cancel()
 	if _, err := session.Wait(ctx); err != nil {
 		env.Log().Info("no result", "job", session.Job(), "error", err)

@@ -38,7 +38,7 @@ func serversDrain() *Scenario {
 		Vary: func(s *Stage) {
 			// Mild says that the faults of the run must not change the result of any job.
 			s.audit.Mild, s.audit.Gate.Windows.MaximumAge = true, time.Minute
-			s.keepFor(time.Minute)
+			s.setRetention(time.Minute)
 		},
 		Body: func(s *Stage) { s.Client(0, s.drainServer) },
 	}
@@ -63,7 +63,7 @@ func (s *Stage) drainServer(env core.Env, c *client.Client) {
 	leaver := s.World.Node(check.Draw(s.Run, "who leaves", worker, manager, gate))
 	s.World.After(seconds(check.Draw(s.Run, "it leaves after", 1, 0, 2.7, 3.1)), "shutdown", leaver.Stop)
 	s.sleep(env, seconds(check.Draw(s.Run, "a link stalls after", 2.5, 0.5, 3)))
-	s.disturb(env, func() {
+	s.runFaults(env, func() {
 		link := check.Draw(s.Run, "the link", sim.Link{From: worker, To: manager}, sim.Link{From: manager, To: worker},
 			sim.Link{From: manager, To: gate}, sim.Link{From: gate, To: manager},
 			sim.Link{From: gate, To: topo.Client(0)})
@@ -75,8 +75,8 @@ func (s *Stage) drainServer(env core.Env, c *client.Client) {
 		}
 		s.World.Release(link)
 	})
-	s.await(env, session, longEnough)
-	s.awaitExit(env, leaver, seconds(redeliver))
+	s.await(env, session, maxJobWait)
+	s.awaitExit(env, leaver, seconds(redeliveryMargin))
 }
 
 // awaitExit requires that the process of a node ends within a time.
@@ -95,10 +95,10 @@ func clientDrains() *Scenario {
 		ID: "client-drains", Family: shutdownFamily, InWorld: true, Usual: true,
 		Line: "a client shuts down while its callbacks lag: they get every push that has arrived, " +
 			"its waits end, and the job continues",
-		Shape:      Shape{Datacenters: 1, Workers: 1, Clients: 2},
-		Invariants: []string{invariant.ClientOrder, invariant.SameResult},
-		Sometimes:  []string{"a node that leaves waited", "a node left in order"},
-		needs:      fineWindows,
+		Shape:        Shape{Datacenters: 1, Workers: 1, Clients: 2},
+		Invariants:   []string{invariant.ClientOrder, invariant.SameResult},
+		Sometimes:    []string{"a node that leaves waited", "a node left in order"},
+		needsDetails: fineWindows,
 		Body: func(s *Stage) {
 			s.audit.Mild = true
 			l := &leavingClient{Stage: s, name: topo.Client(1)}
@@ -131,7 +131,7 @@ func (l *leavingClient) play(env core.Env, c *client.Client) {
 		l.sleep(env, 100*time.Millisecond)
 	}
 	l.awaitExit(env, node, time.Second)
-	l.await(env, session, longEnough)
+	l.await(env, session, maxJobWait)
 }
 
 // follow runs on the second client: it subscribes to the job with slow callbacks, and waits for the job's end.
@@ -143,7 +143,7 @@ func (l *leavingClient) follow(env core.Env, job string) {
 	ctx := context.WithoutCancel(env.Context())
 	session := c.FollowWith(protocol.Submitted{Job: job}, func(session *client.Session) {
 		for i := range l.handed {
-			lag := seconds(check.Draw(l.Run, "callback "+number(i)+" takes", 0.6, 0, 0.1))
+			lag := seconds(check.Draw(l.Run, "callback "+oneBased(i)+" takes", 0.6, 0, 0.1))
 			_, _ = session.Subscribe(strconv.Itoa(i), client.Callbacks{ // Subscribe fails if the client has shut down.
 				Windows: func([]stats.Window) { _ = env.Sleep(ctx, lag) },
 			})

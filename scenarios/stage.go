@@ -31,15 +31,15 @@ type Stage struct {
 	audit   *invariant.Audit
 	cluster *harness.Cluster
 
-	holds      map[sim.Link]int       // the number of active stalls of each link
-	sharedJob  atomic.Pointer[string] // the id of a job that one client submits and others follow
-	mayHang    bool                   // a disk that fails may hang, and not only be full
-	saved      savings                // the routine work that this run leaves out, to save CPU time
-	generated  *generatedRun          // set only in a generated scenario
-	incident   *incidentRun           // set only in the scenario of an incident
-	aim        func(f *sim.Faults)    // narrows the targets of faults, if the shape was drawn at random
-	afterProbe func(core.Env)         // runs at the very end, after the cluster was tested with a last job; may be nil
-	user       *userRun               // set only in the scenarios that begin with a job file
+	holds       map[sim.Link]int       // the number of active stalls of each link
+	sharedJob   atomic.Pointer[string] // the id of a job that one client submits and others follow
+	diskMayHang bool                   // a disk that fails may hang, and not only be full
+	omitted     savings                // the routine work that this run leaves out, to save CPU time
+	generated   *generatedRun          // set only in a generated scenario
+	incident    *incidentRun           // set only in the scenario of an incident
+	aim         func(f *sim.Faults)    // narrows the targets of faults, if the shape was drawn at random
+	afterProbe  func(core.Env)         // runs at the very end, after the cluster was tested with a last job; may be nil
+	user        *userRun               // set only in the scenarios that begin with a job file
 }
 
 // Host runs nodes: in a simulated World, or on this machine over TCP.
@@ -93,7 +93,7 @@ func (s *Stage) configure() {
 			if shape.Manager != nil {
 				shape.Manager(s, dc, c)
 			}
-			c.ExtraFill = s.untilSettling(c.ExtraFill)
+			c.ExtraFill = s.zeroAfterFaults(c.ExtraFill)
 		},
 		Worker: func(c *worker.Config) {
 			if shape.Worker != nil {
@@ -209,8 +209,8 @@ func (s *Stage) await(env core.Env, session *client.Session, bound time.Duration
 // awaitCompleted waits for a job that must complete.
 func (s *Stage) awaitCompleted(env core.Env, session *client.Session) {
 	s.audit.ExpectCompleted(session.Job())
-	s.await(env, session, longEnough)
+	s.await(env, session, maxJobWait)
 }
 
-// number formats an index as a number that counts from 1.
-func number(i int) string { return strconv.Itoa(i + 1) }
+// oneBased formats an index as a number that counts from 1.
+func oneBased(i int) string { return strconv.Itoa(i + 1) }

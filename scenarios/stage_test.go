@@ -29,7 +29,7 @@ func TestStageChecksTheHistoryOfAJob(t *testing.T) {
 					s.Client(0, func(env core.Env, c *client.Client) {
 						session, err := s.submit(env, c, s.job("j", 20, time.Second))
 						require.NoError(r, err)
-						s.await(env, session, longEnough)
+						s.await(env, session, maxJobWait)
 						// s.audit makes the calls, and records them in the history. Cancelled records a cancel with the
 						// response of its function.
 						_, err = s.audit.Status(env, c, session.Job())
@@ -38,7 +38,7 @@ func TestStageChecksTheHistoryOfAJob(t *testing.T) {
 							return answer, nil
 						})
 						require.NoError(r, err)
-						s.waitForRemoval(env)
+						s.waitForJobCleanup(env)
 						_, err = s.audit.Status(env, c, session.Job())
 						require.ErrorIs(r, err, rpc.NotFound)
 					})

@@ -22,7 +22,7 @@ const standbyFamily = "standby managers"
 // measurements for longer than a failover to the standby takes.
 func withStandbys(datacenters, workers int) Shape {
 	return Shape{
-		Datacenters: datacenters, Workers: workers, Clients: 1, Cores: 2, Standbys: 1, Worker: patientWorker,
+		Datacenters: datacenters, Workers: workers, Clients: 1, Cores: 2, Standbys: 1, Worker: longWorkerRetention,
 	}
 }
 
@@ -57,14 +57,14 @@ func clonedManagers() *Scenario {
 	// InWorld says that the scenario runs only in a simulated World, and Usual that it takes no rare branches.
 	// Sometimes lists the coverage states that some run must reach. Vary adjusts each run before its nodes boot.
 	return &Scenario{
-		ID: "cloned-managers", Family: standbyFamily, InWorld: true, Usual: true, realistic: true,
+		ID: "cloned-managers", Family: standbyFamily, InWorld: true, Usual: true, needsRealisticNetwork: true,
 		Line: "two managers have one host name, address and name, and the leader is cut off with a worker " +
 			"or vanishes: no request is sent twice",
 		Shape:      withShortStandbys(2),
 		Invariants: []string{invariant.NoStrayLoad, invariant.Conservation},
 		Sometimes:  []string{"a manager took over", "a successor was opened"},
 		Vary: func(s *Stage) {
-			s.Shape.Manager = after(s.Shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
+			s.Shape.Manager = chainChanges(s.Shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
 				c.GateTimeout = 6 * time.Second
 			})
 		},
@@ -80,7 +80,7 @@ func clonedManagers() *Scenario {
 				s.sleep(env, time.Second)
 				session := s.mustSubmit(env, c, s.job("j", 10, 14*time.Second))
 				s.sleep(env, 2*time.Second)
-				s.disturb(env, func() {
+				s.runFaults(env, func() {
 					if check.Draw(s.Run, "the leader vanishes", false, false, true) {
 						s.World.Node(leader).Vanish()
 					}
@@ -90,7 +90,7 @@ func clonedManagers() *Scenario {
 					s.sleep(env, check.Draw(s.Run, "the partition lasts", 10*time.Second, 2*time.Second))
 					s.World.Heal()
 				})
-				s.await(env, session, longEnough)
+				s.await(env, session, maxJobWait)
 			})
 		},
 	}

@@ -17,8 +17,8 @@ import (
 
 const stormFamily = "registration storms and reconnect floods"
 
-// storming returns the scenarios in which many nodes connect at once.
-func storming() []*Scenario { return []*Scenario{registrationStorm()} }
+// connectionStorms returns the scenarios in which many nodes connect at once.
+func connectionStorms() []*Scenario { return []*Scenario{registrationStorm()} }
 
 // registrationStorm boots all its workers, but gives load to only a few of them: 900 attempts would add a second to
 // each run.
@@ -41,7 +41,7 @@ func registrationStorm() *Scenario {
 		// Aim selects the nodes that get faults, and Vary draws what differs between runs. Sometimes lists the coverage
 		// states that some run must reach.
 		Aim:        func(f *sim.Faults) { targetNodes(f, topo.Manager(0)) },
-		Vary:       func(s *Stage) { s.Shape.Workers = sized(s, s.Shape.Workers, 80) },
+		Vary:       func(s *Stage) { s.Shape.Workers = fullOrReduced(s, s.Shape.Workers, 80) },
 		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
 		Sometimes:  []string{"a registration was made again", "a job was COMPLETED"},
 		Body: func(s *Stage) {

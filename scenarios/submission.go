@@ -48,7 +48,7 @@ func sameKey() *Scenario {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					storm := core.NewGroup(env, env.Context())
 					for n := range 5 {
-						storm.Go("same/"+number(n), func(context.Context) error {
+						storm.Go("same/"+oneBased(n), func(context.Context) error {
 							s.submitOnce(env, c, s.job("j", 20, time.Second))
 							return nil
 						})
@@ -65,7 +65,7 @@ func sameKey() *Scenario {
 					if after > 0 {
 						s.submitOnce(env, c, s.job("j", 20, time.Second))
 					}
-					s.waitForRemoval(env)
+					s.waitForJobCleanup(env)
 				})
 			}
 		},
@@ -85,7 +85,7 @@ func (s *Stage) submitOnce(env core.Env, c *client.Client, spec protocol.JobSpec
 		env.Log().Info("not submitted", "error", err)
 		return
 	}
-	s.await(env, c.Follow(job), longEnough)
+	s.await(env, c.Follow(job), maxJobWait)
 }
 
 // dispatchAgain makes the gate retry its dispatches soon, often while an earlier response is in transit.
@@ -106,18 +106,18 @@ func dispatchAgain() *Scenario {
 			targetNodes(f, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 4
 		},
-		noSwarm:    true,
-		Invariants: []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
-		Sometimes:  []string{"a job was COMPLETED"},
+		allFaultKinds: true,
+		Invariants:    []string{invariant.Capacity, invariant.NoStrayLoad, invariant.Conservation, invariant.Liveness},
+		Sometimes:     []string{"a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				for n := range 3 {
 					s.runTogether(env, c, []protocol.JobSpec{
-						s.job("j-"+number(n)+"-1", 20, 300*time.Millisecond),
-						s.job("j-"+number(n)+"-2", 20, 500*time.Millisecond),
+						s.job("j-"+oneBased(n)+"-1", 20, 300*time.Millisecond),
+						s.job("j-"+oneBased(n)+"-2", 20, 500*time.Millisecond),
 					})
 				}
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}

@@ -33,16 +33,16 @@ func oneJobFails() *Scenario {
 			tail := check.Draw(s.Run, "the wide job's tail", 0, ms, 20*ms, 200*ms)
 			s.Shape.Engines = []Engine{{"wide", load.Script{Latency: ms, Tail: tail}}}
 		},
-		needs:      fineWindows,
-		Invariants: []string{invariant.NoPushUnderReject, invariant.Conservation},
-		Sometimes:  []string{"a push failed", "another job was pushed after one had failed"},
+		needsDetails: fineWindows,
+		Invariants:   []string{invariant.NoPushUnderReject, invariant.Conservation},
+		Sometimes:    []string{"a push failed", "another job was pushed after one had failed"},
 		Body: func(s *Stage) {
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					var specs []protocol.JobSpec
-					lasts := sized(s, 2*time.Second, 1500*time.Millisecond)
-					for n := range sized(s, 3, 2) {
-						specs = append(specs, s.localJob("j-"+number(i)+"-"+number(n), 40, lasts))
+					lasts := fullOrReduced(s, 2*time.Second, 1500*time.Millisecond)
+					for n := range fullOrReduced(s, 3, 2) {
+						specs = append(specs, s.oneSiteJob("j-"+oneBased(i)+"-"+oneBased(n), 40, lasts))
 					}
 					if i == 0 {
 						specs[1] = s.job(specs[1].Name, 1500, lasts)
@@ -74,13 +74,13 @@ func twoTakers() *Scenario {
 			"push and flush both took windows of a job", "a window was taken again, revised",
 		},
 		Body: func(s *Stage) {
-			s.slow(topo.Gate)
+			s.slowDownCPU(topo.Gate)
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					var specs []protocol.JobSpec
 					for n := range 4 {
 						lasts := time.Duration(600+50*n) * time.Millisecond
-						spec := s.localJob("j-"+number(i)+"-"+number(n), 60, lasts)
+						spec := s.oneSiteJob("j-"+oneBased(i)+"-"+oneBased(n), 60, lasts)
 						spec.Windows = smallWindows()
 						specs = append(specs, spec)
 					}

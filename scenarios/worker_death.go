@@ -43,7 +43,7 @@ func oneJob(rate uint64, duration time.Duration, change func(*Stage, *protocol.J
 				change(s, &spec)
 			}
 			s.runTogether(env, c, []protocol.JobSpec{spec})
-			s.waitForRemoval(env)
+			s.waitForJobCleanup(env)
 		})
 	}
 }
@@ -105,7 +105,7 @@ func suspectedAndBack() *Scenario {
 				s.runTogether(env, c, []protocol.JobSpec{
 					s.job("j", 20, 10*time.Second), s.job("rare", 1, 12*time.Second),
 				})
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -138,7 +138,7 @@ func lostPolicies() *Scenario {
 					specs = append(specs, spec)
 				}
 				s.runTogether(env, c, specs)
-				s.waitForRemoval(env)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -169,8 +169,8 @@ func sameNameTwice() *Scenario {
 				if s.World != nil {
 					s.World.SetPeerName(s.World.Node("w-other"), topo.Worker(0, 0))
 				}
-				s.await(env, session, longEnough)
-				s.waitForRemoval(env)
+				s.await(env, session, maxJobWait)
+				s.waitForJobCleanup(env)
 			})
 		},
 	}
@@ -225,7 +225,7 @@ func workerCutOff() *Scenario {
 				spec := s.job("j", 4, 50*time.Second)
 				spec.ResultWait = 40 * time.Second
 				s.runTogether(env, c, []protocol.JobSpec{spec})
-				s.waitForRest(env, 20*time.Second+removalWait) // zombies return, and learn that they were replaced
+				s.waitUntilIdle(env, 20*time.Second+removalWait) // zombies return, and learn that they were replaced
 			})
 		},
 	}
@@ -238,6 +238,6 @@ func twoRounds(s *Stage) {
 			s.job("j-1", 40, 2*time.Second), s.job("j-2", 20, 4*time.Second),
 		})
 		s.runTogether(env, c, []protocol.JobSpec{s.job("j-3", 20, time.Second)})
-		s.waitForRemoval(env)
+		s.waitForJobCleanup(env)
 	})
 }

@@ -34,7 +34,7 @@ func (w *World) describeReady(t *task, stall time.Duration, rank uint16) {
 	if !t.woken {
 		at = max(at, t.due)
 	}
-	w.describeChoice(&t.picks, int(rank), at, t.lane.Name(), "lets what else is ready go first")
+	w.describeChoice(&t.rankStream, int(rank), at, t.lane.Name(), "lets what else is ready go first")
 	if stall > 0 {
 		for answer, length := range stallLengths {
 			if length == stall {

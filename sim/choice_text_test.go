@@ -59,7 +59,7 @@ func TestChoiceDescriptionsNameTheDecisionAndItsSubject(t *testing.T) {
 func TestChoicesAreDescribedOnlyForKeptTracesAndChangeNoHash(t *testing.T) {
 	run := func(keep int) *World {
 		w := NewWorld(Config{Chooser: choice.NewSeeded(3), Keep: keep})
-		n := w.AddNode("n1", asleep)
+		n := w.AddNode("n1", idleNode)
 		w.Workload(n, "work", func(env core.Env) {
 			for range 20 {
 				_ = env.Sleep(env.Context(), time.Millisecond)

@@ -37,7 +37,7 @@ func TestMonotonicClockNeverGoesBackAndTimersAreExact(t *testing.T) {
 }
 
 func TestClockThatRunsFastWakesEarly(t *testing.T) {
-	pair(t, 1, func(core.Env) {}, func(w *World, env core.Env, _ *Node) {
+	runOnTwoNodes(t, 1, func(core.Env) {}, func(w *World, env core.Env, _ *Node) {
 		self := w.Node("a")
 		self.DriftSteady(100_000) // The monotonic clock runs 10 % fast.
 		before, real := env.Now(), w.Now()
@@ -76,7 +76,7 @@ func TestChangingTheDriftReschedulesTimers(t *testing.T) {
 }
 
 func TestWallClockSkewsDriftsAndJumpsBothWays(t *testing.T) {
-	pair(t, 1, func(core.Env) {}, func(w *World, env core.Env, b *Node) {
+	runOnTwoNodes(t, 1, func(core.Env) {}, func(w *World, env core.Env, b *Node) {
 		self := w.Node("a")
 		start := env.Wall()
 		require.Equal(t, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), start)
@@ -99,7 +99,7 @@ func TestWallClockSkewsDriftsAndJumpsBothWays(t *testing.T) {
 func TestWallClockSurvivesACrash(t *testing.T) {
 	var walls []time.Time
 	boot := func(env core.Env) { walls = append(walls, env.Wall()) }
-	pair(t, 1, boot, func(_ *World, env core.Env, b *Node) {
+	runOnTwoNodes(t, 1, boot, func(_ *World, env core.Env, b *Node) {
 		_ = env.Sleep(env.Context(), ms)
 		b.SkewWall(time.Hour)
 		b.Restart()

@@ -72,10 +72,10 @@ func (e *env) WithTimeout(parent context.Context, d time.Duration) (context.Cont
 			c.due = due
 			c.timer.callback = c
 			e.world.scheduleAt(&c.timer, c.due, 0, e.world.event)
-			if len(e.timed) == cap(e.timed) {
+			if len(e.timedContexts) == cap(e.timedContexts) {
 				e.removeExpiredTimers()
 			}
-			e.timed = append(e.timed, c)
+			e.timedContexts = append(e.timedContexts, c)
 		}
 	}
 	return c, c.cancel
@@ -108,7 +108,7 @@ func (e *env) newChild(parent context.Context) *simContext {
 
 // removeExpiredTimers drops the contexts that can no longer time out.
 func (e *env) removeExpiredTimers() {
-	e.timed = slices.DeleteFunc(e.timed, func(c *simContext) bool { return !c.timer.pending })
+	e.timedContexts = slices.DeleteFunc(e.timedContexts, func(c *simContext) bool { return !c.timer.pending })
 }
 
 // simContextOf returns the simContext that ctx is or adds values to; nil if ctx may end for other reasons too.
@@ -280,7 +280,7 @@ func (t *task) waitUnder(ctx context.Context) {
 		if t.done != nil && !t.polled {
 			t.polled = true
 			w.polledTasks = append(w.polledTasks, t)
-			w.urgent = true
+			w.needsAttention = true
 		}
 		return
 	}
@@ -328,5 +328,5 @@ func (w *World) pollContexts() {
 	}
 	clear(w.polledTasks[len(remaining):])
 	w.polledTasks = remaining
-	w.urgent = w.urgent || len(remaining) > 0
+	w.needsAttention = w.needsAttention || len(remaining) > 0
 }

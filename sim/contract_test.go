@@ -50,7 +50,7 @@ func (s simulated) Run(t *testing.T, script envtest.Script) {
 		})
 		described := &reports{}
 		for _, node := range script(described, control{w}) {
-			added := w.AddNode(node.Name, asleep)
+			added := w.AddNode(node.Name, idleNode)
 			w.SetPeerName(added, node.PeerName)
 			w.Workload(added, "body", node.Body)
 		}

@@ -55,7 +55,7 @@ func (c *coroutine) runTasks(yield func(struct{}) bool) {
 		growStack(0)
 	}
 	for {
-		c.task.swap = yield
+		c.task.yieldToWorld = yield
 		c.task.run()
 		c.task.coroutine, c.task = nil, nil
 		spare := c.world.spare
@@ -72,7 +72,7 @@ func (c *coroutine) assign(t *task) { t.coroutine, t.resume, c.task = c, c.next,
 // the run can still observe them. The task ends when the World is closed.
 func (t *task) abandon() {
 	for {
-		if !t.swap(struct{}{}) { // the World is closed; the task is not resumed earlier
+		if !t.yieldToWorld(struct{}{}) { // the World is closed; the task is not resumed earlier
 			t.exit()
 		}
 	}

@@ -71,7 +71,7 @@ func TestADiskTracksTheTotalSizeOfItsFiles(t *testing.T) {
 			case 4:
 				require.NoError(t, errors.Join(file.Sync(), d.Sync()))
 			case 5:
-				d.lose(random.IntN(crashKeepsSome + 1))
+				d.applyCrash(random.IntN(crashKeepsSome + 1))
 			default:
 				_, _ = file.WriteAt(make([]byte, random.IntN(1000)), random.Int64N(1000))
 			}

@@ -29,7 +29,7 @@ func crashed(t *testing.T, config Config) (w *World, early int, total func() int
 			}()
 			// Neither this deferred call nor the next may have an effect: their calls of env never return.
 			defer func() {
-				env.Note(fact("after the crash"))
+				env.Note(textEvent("after the crash"))
 				visible++
 			}()
 			defer func() {
@@ -56,7 +56,7 @@ func crashed(t *testing.T, config Config) (w *World, early int, total func() int
 }
 
 func TestDeferredCallsOfACrashedNodeRunWhenTheRunIsOver(t *testing.T) {
-	seeds(t, 20, func(seed uint64) {
+	forEachSeed(t, 20, func(seed uint64) {
 		chooser := choice.NewSeeded(seed)
 		w, early, total, shown := crashed(t, Config{Chooser: chooser})
 		require.Zero(t, early)
@@ -84,7 +84,7 @@ func TestNodeStopsWhereAnObserverCrashesIt(t *testing.T) {
 	w := NewWorld(Config{})
 	b := w.AddNode("b", func(env core.Env) {
 		defer func() { disk = "closed" }()
-		env.Note(fact("about to write"))
+		env.Note(textEvent("about to write"))
 		disk = "written"
 	})
 	w.Observe(func(Observation) { b.Crash() })

@@ -95,7 +95,7 @@ func (r *raceWatch) run() bool {
 		w.loopGuarded(done)
 	})
 	if hasEnded && w.failure == nil {
-		w.failure, w.unchecked.SharedAt = r.found, r.scripts.hidingLine()
+		w.failure, w.unchecked.SharedAt = r.found, r.scripts.firstSharingLine()
 	}
 	return hasEnded
 }
@@ -144,7 +144,7 @@ func (r *raceWatch) orderTasksOfTest() {
 func (r *raceWatch) newCoroutine(t *task) *coroutine {
 	resume, parked := make(chan struct{}), make(chan struct{})
 	var isStopped, hasReturned bool
-	t.swap = func(struct{}) bool {
+	t.yieldToWorld = func(struct{}) bool {
 		defer detector.Hide().Restore()
 		if !isStopped {
 			r.leave(t)
@@ -180,7 +180,7 @@ func (r *raceWatch) newCoroutine(t *task) *coroutine {
 	next := func() (struct{}, bool) {
 		r.orderTasksOfTest()
 		switchToTask()
-		r.world.heartbeat.check()
+		r.world.heartbeat.exitIfAborted()
 		r.judgeReports()
 		if !isParked && !hasReturned {
 			runtime.Goexit()

@@ -92,9 +92,9 @@ func (r *raceWatch) noteScriptStep(t *task) {
 	}
 }
 
-// hidingLine returns the line of the race after which races between scripts were hidden, or "" if the run has only one
-// script.
-func (s *scriptOrder) hidingLine() string {
+// firstSharingLine returns the line of the race after which races between scripts were hidden, or "" if the run has
+// only one script.
+func (s *scriptOrder) firstSharingLine() string {
 	if s.count < 2 {
 		return ""
 	}

@@ -312,7 +312,7 @@ func TestRaceDetectionDoesNotChangeOtherFailures(t *testing.T) {
 			}
 			config.StepLimit = time.Millisecond
 		}
-		assert.Contains(t, failing(t, config, func(*World, core.Env) { f() }).Key, key)
+		assert.Contains(t, runUntilFailure(t, config, func(*World, core.Env) { f() }).Key, key)
 	}
 	assert.Equal(t, cores, runtime.GOMAXPROCS(0))
 }
@@ -358,7 +358,7 @@ func TestDataRacesSelfCheck(t *testing.T) {
 	require.NoError(t, checkDetector())
 	selfCheck.err = judgeSelfCheck(nil, nil)
 	defer func() { selfCheck.err = nil }()
-	assert.ErrorContains(t, failing(t, Config{DataRaces: true}, func(*World, core.Env) {}), "does not work with go")
+	assert.ErrorContains(t, runUntilFailure(t, Config{DataRaces: true}, func(*World, core.Env) {}), "does not work with go")
 }
 
 func TestDataRacesOutsideOfTestFilesAreFoundByDefault(t *testing.T) {

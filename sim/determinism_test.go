@@ -17,9 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// everything returns a World that uses all features of the simulator at once: locks, signals, contexts, messages,
+// allFeaturesWorld returns a World that uses all features of the simulator at once: locks, signals, contexts, messages,
 // clocks, crashes and pauses.
-func everything(config Config, extra func(env core.Env)) *World {
+func allFeaturesWorld(config Config, extra func(env core.Env)) *World {
 	w := NewWorld(config)
 	server := w.AddNode("server", serve)
 	client := w.AddNode("client", func(core.Env) {})
@@ -75,13 +75,13 @@ func call(env core.Env) {
 	}
 	defer endpoint.Close()
 	for i := range 20 {
-		ctx, cancel := env.WithTimeout(context.WithValue(env.Context(), fact("call"), i), 50*ms)
+		ctx, cancel := env.WithTimeout(context.WithValue(env.Context(), textEvent("call"), i), 50*ms)
 		body := strconv.AppendInt(nil, int64(i), 10)
 		if err := endpoint.Send(ctx, "server:1", core.Message{Body: body}); err != nil {
-			env.Note(fact(err.Error()))
+			env.Note(textEvent(err.Error()))
 		}
 		_, m, err := endpoint.Recv(ctx)
-		env.Note(fact(fmt.Sprintf("%s %v", m.Body, err)))
+		env.Note(textEvent(fmt.Sprintf("%s %v", m.Body, err)))
 		cancel()
 		_ = env.Sleep(env.Context(), 10*ms)
 	}
@@ -91,17 +91,17 @@ func nothing(core.Env) {}
 
 func TestTheSameSeedAlwaysGivesTheSameTrace(t *testing.T) {
 	hashes := make(map[uint64]uint64)
-	seeds(t, 50, func(seed uint64) {
-		plain := everything(Config{Chooser: choice.NewSeeded(seed)}, nothing)
+	forEachSeed(t, 50, func(seed uint64) {
+		plain := allFeaturesWorld(Config{Chooser: choice.NewSeeded(seed)}, nothing)
 		require.Nil(t, plain.Failure(), "seed %d", seed)
-		kept := everything(Config{Chooser: choice.NewSeeded(seed), Keep: trace.All}, nothing)
+		kept := allFeaturesWorld(Config{Chooser: choice.NewSeeded(seed), Keep: trace.All}, nothing)
 		require.Equal(t, plain.Hash(), kept.Hash(), "keeping the trace changes nothing")
 
 		recorder := choice.NewRecorder(choice.NewSeeded(seed))
-		recorded := everything(Config{Chooser: recorder}, nothing)
+		recorded := allFeaturesWorld(Config{Chooser: recorder}, nothing)
 		require.Equal(t, plain.Hash(), recorded.Hash(), "recording changes nothing")
 		replayer := choice.NewReplayer(recorder.Answers(), nil)
-		replayed := everything(Config{Chooser: replayer}, nothing)
+		replayed := allFeaturesWorld(Config{Chooser: replayer}, nothing)
 		require.Equal(t, plain.Hash(), replayed.Hash(), "a replay has the trace of the recorded run")
 		require.Empty(t, replayer.NeverAsked())
 		require.Empty(t, replayer.OutOfRange())
@@ -114,8 +114,8 @@ func TestPlantedNondeterminismIsNamedByItsFirstEvent(t *testing.T) {
 	runs := 0 // outlives a run, as a package variable would
 	run := func() []trace.Event {
 		runs++
-		return everything(Config{Keep: trace.All}, func(env core.Env) {
-			env.Note(fact(fmt.Sprint("run ", runs)))
+		return allFeaturesWorld(Config{Keep: trace.All}, func(env core.Env) {
+			env.Note(textEvent(fmt.Sprint("run ", runs)))
 		}).Trace()
 	}
 	a, b := run(), run()
@@ -132,7 +132,7 @@ const hashesVariable = "SIM_TEST_PRINT_HASHES"
 func TestOtherProcessWithOtherSettingsHasTheSameTraces(t *testing.T) {
 	var own strings.Builder
 	for seed := range uint64(20) {
-		fmt.Fprintf(&own, "trace %x\n", everything(Config{Chooser: choice.NewSeeded(seed)}, nothing).Hash())
+		fmt.Fprintf(&own, "trace %x\n", allFeaturesWorld(Config{Chooser: choice.NewSeeded(seed)}, nothing).Hash())
 	}
 	if os.Getenv(hashesVariable) != "" {
 		fmt.Print(own.String())

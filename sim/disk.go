@@ -161,7 +161,7 @@ func (d *Disk) perform(o operation) error {
 		defer detector.Hide().Restore()
 	}
 	w := d.node.world
-	w.heartbeat.check()
+	w.heartbeat.exitIfAborted()
 	t := w.current
 	if t == nil {
 		return o.apply()
@@ -176,7 +176,7 @@ func (d *Disk) perform(o operation) error {
 	fails := d.drawFailure(o)
 	d.park(t, o.what, takes/2)
 	// The nemesis may aim a planned fault at this operation: a crash before or after it, or a failure of the operation.
-	crash, isAimedFailure := d.aimAt(o)
+	crash, isAimedFailure := d.drawAimedFault(o)
 	crash.before(t, o.what)
 	d.trace(o.what)
 	var err error
@@ -216,8 +216,8 @@ func (d *Disk) restoreSpeed() {
 	w := d.node.world
 	longest := max(d.config.Read.longest(), d.config.Write.longest(), d.config.Sync.longest())
 	latest := w.now + longest - longest/2 // a call waits twice: see perform
-	w.schedule.hasten(func(t *ticket, due time.Duration) time.Duration {
-		if t.task == nil || t.task.verb != waitDisk || t.task.env.node != d.node {
+	w.schedule.reschedule(func(t *ticket, due time.Duration) time.Duration {
+		if t.task == nil || t.task.waitKind != waitDisk || t.task.env.node != d.node {
 			return due
 		}
 		t.task.due = min(t.task.due, latest)

@@ -72,7 +72,7 @@ func TestAFileTakesLittleMoreMemoryThanItsSize(t *testing.T) {
 		require.NoError(t, err)
 	}
 	require.NoError(t, file.Sync())
-	disk.lose(crashLosesAll)
+	disk.applyCrash(crashLosesAll)
 	runtime.ReadMemStats(&after)
 	require.Less(t, int(after.TotalAlloc-before.TotalAlloc), size*3/2)
 }

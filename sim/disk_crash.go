@@ -29,7 +29,7 @@ const (
 // crash decides which unsynced changes survive the crash of the node.
 func (d *Disk) crash() {
 	if d.hasUnsynced() {
-		d.lose(d.choose("crash", describeCrash, 1, 1, 1))
+		d.applyCrash(d.choose("crash", describeCrash, 1, 1, 1))
 	}
 }
 
@@ -45,7 +45,7 @@ func (d *Disk) losePower(power powerState) {
 		// A log line is not hashed, so stored failures keep their traces.
 		w.trace.Log(w.step, w.now, &d.node.lane, w.event, eventtext.DiskLoses+d.describeUnsynced())
 	}
-	d.lose(outcome)
+	d.applyCrash(outcome)
 }
 
 // describeUnsynced lists the first few changes that have not reached the disk.
@@ -76,8 +76,8 @@ func (d *Disk) hasUnsynced() bool {
 	})
 }
 
-// lose applies the outcome of a crash.
-func (d *Disk) lose(outcome int) {
+// applyCrash applies the outcome of a crash.
+func (d *Disk) applyCrash(outcome int) {
 	if outcome == crashKeepsAll {
 		return
 	}
@@ -85,7 +85,7 @@ func (d *Disk) lose(outcome int) {
 	if outcome == crashKeepsSome {
 		d.names.store(len(d.names.changes) - d.lostNames())
 		for _, f := range files {
-			d.keepSome(f.name, f.inode, f.inode.made)
+			d.persistSomeWrites(f.name, f.inode, f.inode.writeCount)
 		}
 	}
 	d.names.revert(files)
@@ -147,9 +147,10 @@ func (d *Disk) files() (files []namedInode) {
 	return files
 }
 
-// keepSome decides how much of each unsynced write, up to the given write number, reaches the disk. It is called in a
-// crash, and when a Sync fails. As on Linux, a later Sync does not retry the lost data, although reads still return it.
-func (d *Disk) keepSome(name string, file *inode, number uint64) {
+// persistSomeWrites decides how much of each unsynced write, up to the given write number, reaches the disk. It is
+// called in a crash, and when a Sync fails. As on Linux, a later Sync does not retry the lost data, although reads
+// still return it.
+func (d *Disk) persistSomeWrites(name string, file *inode, number uint64) {
 	for len(file.writes) > 0 && file.writes[0].number <= number {
 		w := file.writes[0]
 		file.writes = file.writes[1:]

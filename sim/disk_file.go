@@ -12,11 +12,11 @@ import (
 
 // inode is the content of a file, whatever its name.
 type inode struct {
-	data   content     // the content that processes read
-	stored content     // the durable content, which is left if a crash loses all unsynced writes
-	writes []diskWrite // the writes that are not durable yet, the oldest first
-	made   uint64      // the number of writes so far
-	named  bool        // the file has a name, so its size counts in directory.used
+	data       content     // the content that processes read
+	stored     content     // the durable content, which is left if a crash loses all unsynced writes
+	writes     []diskWrite // the writes that are not durable yet, the oldest first
+	writeCount uint64      // the number of writes so far
+	named      bool        // the file has a name, so its size counts in directory.used
 }
 
 // diskWrite is one write, or one change of the size.
@@ -31,14 +31,14 @@ type diskWrite struct {
 func (i *inode) write(p []byte, offset int) {
 	i.data.write(p, offset)
 	first := offset / sectorSize
-	i.made++
-	i.writes = append(i.writes, diskWrite{i.made, -1, first * sectorSize, i.data.cut(first, sectorsFor(offset+len(p)))})
+	i.writeCount++
+	i.writes = append(i.writes, diskWrite{i.writeCount, -1, first * sectorSize, i.data.cut(first, sectorsFor(offset+len(p)))})
 }
 
 func (d *directory) truncate(file *inode, size int) {
 	d.resize(file, size)
-	file.made++
-	file.writes = append(file.writes, diskWrite{number: file.made, size: size})
+	file.writeCount++
+	file.writes = append(file.writes, diskWrite{number: file.writeCount, size: size})
 }
 
 // resize changes the size of a file that processes see.
@@ -148,11 +148,11 @@ func (f *openFile) Size() (size int64, err error) {
 }
 
 func (f *openFile) Sync() error {
-	made := f.inode.made
+	made := f.inode.writeCount
 	return f.perform(f.disk.syncing("sync "+f.name, func() error {
 		f.inode.store(made)
 		return nil
-	}, func() { f.disk.keepSome(f.name, f.inode, made) }))
+	}, func() { f.disk.persistSomeWrites(f.name, f.inode, made) }))
 }
 
 func (f *openFile) Close() error {

@@ -229,8 +229,8 @@ func TestDiskConfigIsChecked(t *testing.T) {
 func TestCallsOfASlowDiskEndSoonAfterItRecovers(t *testing.T) {
 	const longest = 10 * ms
 	late := 0 // calls during which the disk recovered
-	seeds(t, 20, func(seed uint64) {
-		alone(t, seed, func(w *World, env core.Env) {
+	forEachSeed(t, 20, func(seed uint64) {
+		runOnOneNode(t, seed, func(w *World, env core.Env) {
 			disk := DiskOf(env)
 			require.NoError(t, disk.Configure(DiskConfig{Sync: UniformLatency(ms, longest)}))
 			file, err := disk.Create("file")

@@ -26,11 +26,11 @@ type endpoint struct {
 	inbox    classQueue
 	notifier notifier // notified at each delivery
 
-	peers   *peers.Table[*conn]
-	routes  map[core.Address]*peer        // the peer that responded at a dialled address
-	inOrder []*conn                       // all connections in the order in which they were made, attached or not
-	dials   map[core.Address]*dial        // the dials in progress
-	replies map[core.Address]core.Address // "udp": the origin of the last datagram from each node name
+	peers    *peers.Table[*conn]
+	routes   map[core.Address]*peer        // the peer that responded at a dialled address
+	allConns []*conn                       // all connections in the order in which they were made, attached or not
+	dials    map[core.Address]*dial        // the dials in progress
+	replies  map[core.Address]core.Address // "udp": the origin of the last datagram from each node name
 
 	// Only a realistic network uses these.
 	failed map[core.Address]failedDials
@@ -49,8 +49,8 @@ func (n *network) listen(env *env, kind, addr string) (core.Endpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.listened++
-	e := &endpoint{net: n, env: env, node: node, kind: kind, addr: own, name: n.peerName(node), id: n.listened}
+	n.endpointsOpened++
+	e := &endpoint{net: n, env: env, node: node, kind: kind, addr: own, name: n.peerName(node), id: n.endpointsOpened}
 	e.host, e.boots = node.host, node.host.boots
 	if kind == "tcp" {
 		e.peers = peers.New[*conn](maxConnections)
@@ -76,14 +76,14 @@ func (e *endpoint) Send(ctx context.Context, to core.Address, m core.Message) er
 		defer detector.Hide().Restore()
 	}
 	t := e.env.callingTask()
-	e.env.exchange(m, false)
+	e.env.notifyMessageObservers(m, false)
 	t.yield()
 	e.net.world.injector.mayDelay()
 	e.net.world.touch(touchedNetwork)
 	err := e.send(ctx, t, to, m)
 	e.env.checkAlive() // a rule that judged the message may have crashed this node
 	if err == nil {
-		e.net.world.aimAtSend(t, to)
+		e.net.world.maybeCrashAfterSend(t, to)
 	}
 	return err
 }
@@ -97,7 +97,7 @@ func (e *endpoint) send(ctx context.Context, t *task, to core.Address, m core.Me
 	}
 	for {
 		if side := e.connectionTo(to); side != nil {
-			return e.sendOn(side, to, m, e.net.world.injector.refuseSend())
+			return e.sendOn(side, to, m, e.net.world.injector.drawSendFault())
 		}
 		if hostOf(to) == "" {
 			return notDelivered(to, unreachable(to, "not connected"))
@@ -148,7 +148,7 @@ func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error)
 		}
 		if p := e.inbox.pop(); p != nil {
 			from, m := e.unpack(p)
-			e.env.exchange(m, true)
+			e.env.notifyMessageObservers(m, true)
 			if t.workload {
 				e.net.world.noteProgress()
 			}

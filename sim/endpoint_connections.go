@@ -9,7 +9,7 @@ import (
 // removeConnection removes this endpoint's side of a connection that is known to be broken. It drops the packets that
 // have arrived before the connection was attached to its peer.
 func (e *endpoint) removeConnection(side *conn) {
-	e.inOrder = slices.DeleteFunc(e.inOrder, func(other *conn) bool { return other == side })
+	e.allConns = slices.DeleteFunc(e.allConns, func(other *conn) bool { return other == side })
 	if side.accepting != nil {
 		e.peers.Abandon(*side.accepting)
 		side.accepting = nil
@@ -17,7 +17,7 @@ func (e *endpoint) removeConnection(side *conn) {
 		e.peers.Detach(side.peer, side)
 		side.peer.Inbound.Forget(side)
 	}
-	for p := side.early.pop(); p != nil; p = side.early.pop() {
+	for p := side.earlyPackets.pop(); p != nil; p = side.earlyPackets.pop() {
 		e.net.drop(p, DropTail)
 	}
 }
@@ -35,7 +35,7 @@ func (e *endpoint) closeConnections(endConnection func(*conn)) {
 	e.closed = true
 	e.net.world.cancel(&e.ticker.ticket)
 	e.net.addresses.remove(e)
-	for _, side := range slices.Clone(e.inOrder) {
+	for _, side := range slices.Clone(e.allConns) {
 		endConnection(side)
 	}
 	for p := e.inbox.pop(); p != nil; p = e.inbox.pop() {

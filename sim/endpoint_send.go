@@ -13,7 +13,7 @@ func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sen
 	e.net.setMessage(p, m, e.node)
 	side.append(p)
 	side.pending[p.class]++
-	side.keeper.sent = true
+	side.keepAlive.sent = true
 	if side.broken {
 		e.net.drop(p, DropBroken)
 		if e.net.config.Realistic {
@@ -57,7 +57,7 @@ func (e *conn) resetIfRebooted() {
 	if e.isReset || now.state != hostUp || now == peer.host && now.boots == peer.boots || !l.passes() {
 		return
 	}
-	stream := l.fault(&l.streams.reboot, "reboot")
+	stream := l.faultStream(&l.streams.reboot, "reboot")
 	answer := l.net.choose(stream, 2, []uint32{0, 1})
 	l.describeChoice(stream, answer, "is reset by the machine that has rebooted", nil)
 	if answer == 1 {
@@ -81,7 +81,7 @@ func (l *link) drawReset() resetOutcome {
 		return noReset
 	}
 	l.net.weights = [...]uint32{uint32(2 * (perMille - rate)), uint32(rate), uint32(rate)}
-	stream := l.fault(&l.streams.reset, "reset")
+	stream := l.faultStream(&l.streams.reset, "reset")
 	answer := l.net.choose(stream, len(l.net.weights), l.net.weights[:])
 	l.describeChoice(stream, answer, "breaks its connection in the middle of a send", nil)
 	if answer != 0 {
@@ -95,7 +95,7 @@ func (l *link) drawReset() resetOutcome {
 func (e *conn) resetAt(loss tailLoss) {
 	e.breakConnection(loss, loseTail)
 	e.other.sendBreakNotice()
-	e.notice()
+	e.noticeBreak()
 }
 
 // sendDatagram sends without a connection. `to` is an address, or the name of a node that has sent to this one.
@@ -140,9 +140,9 @@ func (n *network) applyRules(p *packet) Verdict {
 	if p.to == nil {
 		kind = "udp"
 	}
-	n.world.observing++
+	n.world.callbackDepth++
 	verdict := judgePacket(n.rules, Packet{Link: p.link.key, Network: kind, Class: p.class, Body: p.body})
-	n.world.observing--
+	n.world.callbackDepth--
 	if verdict.decision == delayed {
 		p.delay = verdict.delay
 	}

@@ -25,12 +25,12 @@ type env struct {
 	dead        bool
 	steady      steadyClock // the node's monotonic clock
 
-	tasks  []*task
-	names  map[string]int // how many tasks were started with each name
-	root   *simContext
-	timed  []*simContext // contexts that may still time out
-	random *rand.Rand
-	logger *slog.Logger
+	tasks         []*task
+	names         map[string]int // how many tasks were started with each name
+	root          *simContext
+	timedContexts []*simContext // contexts that may still time out
+	random        *rand.Rand
+	logger        *slog.Logger
 
 	rules    []*nodeRules     // the invariants and obligations that the node has declared
 	unmet    *strings.Builder // collects the description of a broken obligation; otherwise nil
@@ -103,9 +103,9 @@ func (e *env) Go(name string, f func()) {
 	}
 	e.checkAlive()
 	if !e.dead {
-		e.acts("starts a task")
+		e.noteEffect("starts a task")
 		e.start(name, e.world.current, e.world.injector.beforeStart(f))
-		e.finerPoint()
+		e.maybeYield()
 	}
 }
 
@@ -160,7 +160,7 @@ func (e *env) Note(event core.Event) {
 	}
 	e.checkAlive()
 	if !e.dead {
-		e.acts("notes a fact")
+		e.noteEffect("notes a fact")
 		e.note(event)
 		e.checkAlive() // an observer may have crashed the node
 	}

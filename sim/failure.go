@@ -75,7 +75,7 @@ func (w *World) fail(f *Failure) {
 		f.Node, f.Task = t.env.node.name, t.name
 	}
 	w.failure = f
-	w.urgent = true
+	w.needsAttention = true
 	// w.lane is the trace's lane for events that belong to no node.
 	w.emit(&w.lane, trace.Fail, w.event, 0, 0)
 	w.trace.AddBytes([]byte(f.Key))

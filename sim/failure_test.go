@@ -13,7 +13,7 @@ import (
 )
 
 func TestDeadlockNamesWhoWaitsForWhat(t *testing.T) {
-	failure := failing(t, Config{}, func(_ *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(_ *World, env core.Env) {
 		lock := env.NewLocker()
 		env.Go("holder", func() {
 			lock.Lock()
@@ -28,14 +28,14 @@ func TestDeadlockNamesWhoWaitsForWhat(t *testing.T) {
 }
 
 func TestServersThatWaitAreNoDeadlock(t *testing.T) {
-	alone(t, 1, func(_ *World, env core.Env) {
+	runOnOneNode(t, 1, func(_ *World, env core.Env) {
 		env.Go("server", func() { _ = env.NewSignal().Wait(context.Background(), core.Forever) })
 		_ = env.Sleep(env.Context(), time.Second)
 	})
 }
 
 func TestCycleOfLocksIsFoundAtOnce(t *testing.T) {
-	failure := failing(t, Config{}, func(_ *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(_ *World, env core.Env) {
 		a, b := env.NewLocker(), env.NewLocker()
 		env.Go("server", func() { // keeps the World busy, so that there is always something scheduled
 			keepWaking(context.Background(), env, ms)
@@ -56,7 +56,7 @@ func TestCycleOfLocksIsFoundAtOnce(t *testing.T) {
 }
 
 func TestTakingALockTwiceIsALockCycle(t *testing.T) {
-	failure := failing(t, Config{}, func(_ *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(_ *World, env core.Env) {
 		lock := env.NewLocker()
 		lock.Lock()
 		lock.Lock()
@@ -65,7 +65,7 @@ func TestTakingALockTwiceIsALockCycle(t *testing.T) {
 }
 
 func TestWorkloadThatWaitsLongerThanWorkloadBoundFails(t *testing.T) {
-	failure := failing(t, Config{WorkloadBound: time.Minute}, func(_ *World, env core.Env) {
+	failure := runUntilFailure(t, Config{WorkloadBound: time.Minute}, func(_ *World, env core.Env) {
 		_ = env.Sleep(env.Context(), time.Hour) // sleeping does not count as waiting
 		env.Go("server", func() {
 			keepWaking(env.Context(), env, time.Second)
@@ -99,7 +99,7 @@ func TestSpinningWithoutAdvancingTimeIsALivelock(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			failure := failing(t, Config{Stalls: Quiet()}, func(_ *World, env core.Env) {
+			failure := runUntilFailure(t, Config{Stalls: Quiet()}, func(_ *World, env core.Env) {
 				spin(env)
 				for {
 					env.Yield("again")
@@ -111,7 +111,7 @@ func TestSpinningWithoutAdvancingTimeIsALivelock(t *testing.T) {
 }
 
 func TestRunBeyondItsLimitFails(t *testing.T) {
-	failure := failing(t, Config{Limit: time.Hour}, func(_ *World, env core.Env) {
+	failure := runUntilFailure(t, Config{Limit: time.Hour}, func(_ *World, env core.Env) {
 		for {
 			_ = env.Sleep(env.Context(), time.Second)
 		}
@@ -127,7 +127,7 @@ func explode(env core.Env) {
 }
 
 func TestPanicInATaskKeepsItsStackAndSite(t *testing.T) {
-	failure := failing(t, Config{}, func(_ *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(_ *World, env core.Env) {
 		env.Go("bad", func() { explode(env) })
 		_ = env.Sleep(env.Context(), time.Hour)
 	})
@@ -174,11 +174,11 @@ func TestFailNowInATaskEndsOnlyTheRun(t *testing.T) {
 		},
 		"observer": func(w *World, env core.Env) {
 			w.Observe(func(Observation) { failNow(w) })
-			env.Note(fact("seen"))
+			env.Note(textEvent("seen"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			failure := failing(t, Config{}, func(w *World, env core.Env) {
+			failure := runUntilFailure(t, Config{}, func(w *World, env core.Env) {
 				env.Go("bystander", func() { _ = env.Sleep(env.Context(), time.Hour) })
 				env.Yield("let it start")
 				body(w, env)
@@ -189,12 +189,12 @@ func TestFailNowInATaskEndsOnlyTheRun(t *testing.T) {
 }
 
 func TestTaskThatExitsWithoutAReasonFails(t *testing.T) {
-	failure := failing(t, Config{}, func(_ *World, env core.Env) { runtime.Goexit() })
+	failure := runUntilFailure(t, Config{}, func(_ *World, env core.Env) { runtime.Goexit() })
 	require.Equal(t, KeyExit+"n/main", failure.Key)
 }
 
 func TestFirstFailureCounts(t *testing.T) {
-	failure := failing(t, Config{}, func(w *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(w *World, env core.Env) {
 		w.Fail("first", "")
 		w.Fail("second", "")
 		panic("third")
@@ -204,7 +204,7 @@ func TestFirstFailureCounts(t *testing.T) {
 
 func TestTheRunEndsAfterTheStepThatFailed(t *testing.T) {
 	after := false
-	failing(t, Config{}, func(w *World, env core.Env) {
+	runUntilFailure(t, Config{}, func(w *World, env core.Env) {
 		w.Fail("first", "")
 		env.Yield("the step ends here")
 		after = true
@@ -248,7 +248,7 @@ func TestMisconfiguredWorldFailsAtRun(t *testing.T) {
 }
 
 func TestWaitingFromOutsideTheTasksSaysSo(t *testing.T) {
-	failure := failing(t, Config{}, func(w *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(w *World, env core.Env) {
 		w.After(ms, "wait", func() { _ = env.Sleep(env.Context(), ms) })
 		_ = env.Sleep(env.Context(), time.Hour)
 	})
@@ -256,7 +256,7 @@ func TestWaitingFromOutsideTheTasksSaysSo(t *testing.T) {
 }
 
 func TestWaitingInAnotherNodesEnvironmentSaysSo(t *testing.T) {
-	failure := failing(t, Config{}, func(w *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(w *World, env core.Env) {
 		other := w.AddNode("other", func(core.Env) {})
 		w.Workload(other, "thief", func(core.Env) { env.Yield("not mine") })
 		_ = env.Sleep(env.Context(), time.Hour)
@@ -289,7 +289,7 @@ func TestDeferredCallsOfACrashedNodeCannotFailTheRun(t *testing.T) {
 }
 
 func TestOverflowingTimeoutNeverExpires(t *testing.T) {
-	failure := failing(t, Config{}, func(w *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(w *World, env core.Env) {
 		env.Yield("later")
 		_ = env.Sleep(env.Context(), 1)
 		ctx, cancel := env.WithTimeout(env.Context(), core.Forever-1)
@@ -300,7 +300,7 @@ func TestOverflowingTimeoutNeverExpires(t *testing.T) {
 }
 
 func TestDeadlockNamesAPausedNode(t *testing.T) {
-	failure := failing(t, Config{}, func(w *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(w *World, env core.Env) {
 		w.Node("n").Pause()
 		env.Yield("never again")
 	})

@@ -58,7 +58,7 @@ const (
 
 func (k FaultKind) String() string {
 	if k < FaultKindCount {
-		return k.row().name
+		return k.properties().name
 	}
 	return fmt.Sprintf("fault%d", uint8(k))
 }
@@ -174,12 +174,12 @@ func (f Faults) withoutTargets(nodes []string, realistic bool) []FaultKind {
 			return false
 		}
 		_, named := f.Nodes[kind]
-		return len(nodes) > 0 && (named || !kind.row().namedOnly) && (len(nodes) > 1 || !kind.affectsLinks())
+		return len(nodes) > 0 && (named || !kind.properties().namedOnly) && (len(nodes) > 1 || !kind.affectsLinks())
 	})
 }
 
 // affectsLinks reports whether the kind affects what is between two nodes.
-func (k FaultKind) affectsLinks() bool { return k.row().onNode == nil && k != FaultCore }
+func (k FaultKind) affectsLinks() bool { return k.properties().onNode == nil && k != FaultCore }
 
 // FaultCount counts the episodes of one kind of fault in a run, and their effects.
 type FaultCount struct {

@@ -19,11 +19,11 @@ type faultRow struct {
 	datagrams bool // the kind affects only what is sent over "udp"
 }
 
-func (k FaultKind) row() faultRow { return faultTable()[k] }
+func (k FaultKind) properties() faultRow { return faultTable()[k] }
 
 // Datagrams reports whether the kind affects only what is sent over "udp". With NetworkConfig.Realistic, FaultLoss
 // affects connections, too.
-func (k FaultKind) Datagrams() bool { return k < FaultKindCount && k.row().datagrams }
+func (k FaultKind) Datagrams() bool { return k < FaultKindCount && k.properties().datagrams }
 
 // faultTable returns a row for each kind. A variable would be an initialization cycle: its rows refer to methods that
 // read the table.
@@ -102,7 +102,7 @@ func slowLink(strength int) *effect {
 
 func narrowLink(strength int) *effect {
 	bandwidth := [strengths]int{1_000_000, 200_000, 50_000, 10_000}[strength] // bytes per second
-	return &effect{narrows: true, shape: func(c *LinkConfig) {
+	return &effect{limitsBandwidth: true, shape: func(c *LinkConfig) {
 		if c.Bandwidth == 0 || c.Bandwidth > bandwidth {
 			c.Bandwidth = bandwidth
 		}

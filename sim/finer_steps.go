@@ -21,14 +21,14 @@ func (w *World) drawFinerSteps() {
 	}
 }
 
-// finerPoint lets other tasks run, in a run with finer steps. It does nothing if it is called from outside the node's
+// maybeYield lets other tasks run, in a run with finer steps. It does nothing if it is called from outside the node's
 // tasks or from an observer, because these callers cannot wait.
-func (e *env) finerPoint() {
+func (e *env) maybeYield() {
 	if detector.Built { // a build with -race: the detector must ignore the simulator's own accesses
 		defer detector.Hide().Restore()
 	}
 	w := e.world
-	if t := w.current; w.hasFinerSteps && t != nil && t.env == e && w.observing == 0 {
+	if t := w.current; w.hasFinerSteps && t != nil && t.env == e && w.callbackDepth == 0 {
 		e.callingTask().yield()
 		// Count this step as an access to the whole node: the World cannot tell which lock is next.
 		w.touch(w.resourceBit(&e.resource))
@@ -41,5 +41,5 @@ func (s *signal) FinerPoint() func() {
 	if !s.env.world.hasFinerSteps {
 		return nil
 	}
-	return s.env.finerPoint
+	return s.env.maybeYield
 }

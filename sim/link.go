@@ -47,7 +47,7 @@ func (n *network) link(key Link) *link {
 			n.links = make(map[Link]*link)
 		}
 		n.links[key] = l
-		n.inOrder = append(n.inOrder, l)
+		n.orderedLinks = append(n.orderedLinks, l)
 		l.refresh()
 	}
 	return l
@@ -153,7 +153,7 @@ func (l *link) drawAccept(acceptor *Node) time.Duration {
 
 // drawTail chooses how many of the packets in transit a breaking connection loses.
 func (l *link) drawTail(inTransit int) int {
-	stream := l.fault(&l.streams.tail, "lost tail")
+	stream := l.faultStream(&l.streams.tail, "lost tail")
 	lost := l.net.choose(stream, inTransit+1, nil)
 	l.describeChoice(stream, lost, fmt.Sprintf("loses the last %d of %d messages under way", lost, inTransit), nil)
 	return lost
@@ -165,13 +165,13 @@ func (l *link) drawChance(stream **choice.Stream, label string, rate int, p *pac
 		return false
 	}
 	l.net.weights = [...]uint32{uint32(perMille - rate), uint32(rate), 0}
-	hit := l.net.choose(l.fault(stream, label), 2, l.net.weights[:2])
+	hit := l.net.choose(l.faultStream(stream, label), 2, l.net.weights[:2])
 	l.describeChoice(*stream, hit, label, p)
 	return hit == 1
 }
 
-// fault returns one of the link's streams, and creates it on first use.
-func (l *link) fault(stream **choice.Stream, label string) *choice.Stream {
+// faultStream returns one of the link's streams, and creates it on first use.
+func (l *link) faultStream(stream **choice.Stream, label string) *choice.Stream {
 	if *stream == nil {
 		*stream = choice.NewStream(choice.Fault, l.key.String()+"/"+label)
 	}

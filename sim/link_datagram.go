@@ -30,7 +30,7 @@ const heldBackLevels = 16
 func (l *link) sendReordered(p *packet) {
 	if l.drawChance(&l.streams.reorder, "reorder", l.current.Reorder, p) {
 		l.countAffected(func(e *effect) bool { return e.reorders })
-		level := l.net.choose(l.fault(&l.streams.heldBack, "held back"), heldBackLevels, nil)
+		level := l.net.choose(l.faultStream(&l.streams.heldBack, "held back"), heldBackLevels, nil)
 		l.describeChoice(l.streams.heldBack, level, "is held back", p)
 		p.heldBack = l.current.ReorderBy * time.Duration(level+1) / heldBackLevels
 	}

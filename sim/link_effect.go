@@ -12,7 +12,7 @@ type effect struct {
 	affected uint64            // packets that it affected
 
 	// These say what the function shape changes, so that the packets that it affects can be counted.
-	slows, narrows, loses, duplicates, reorders, resets bool
+	slows, limitsBandwidth, loses, duplicates, reorders, resets bool
 }
 
 // begin activates an effect, on existing links and on links that are created later.
@@ -27,13 +27,13 @@ func (n *network) end(e *effect) {
 		n.effects = slices.Delete(n.effects, i, i+1)
 		n.refresh(e)
 		if e.slows || e.reorders {
-			n.hasten() // packets in flight now arrive sooner
+			n.advanceArrivals() // packets in flight now arrive sooner
 		}
 	}
 }
 
 func (n *network) refresh(e *effect) {
-	for _, l := range n.inOrder {
+	for _, l := range n.orderedLinks {
 		if e.covers(l.key) {
 			l.refresh()
 		}
@@ -61,7 +61,7 @@ func (l *link) refresh() {
 		}
 	}
 	if config.Bandwidth != before { // the current transmission continues at the new speed
-		l.interrupt()
+		l.requeueCurrent()
 	}
 	l.current = config
 	l.transmitNext()
@@ -87,8 +87,8 @@ func (l *link) breakAfterKeepAlive() {
 				// This side loses all its packets in flight, and the other side only its last ones.
 				e.breakConnection(loseAll, loseTail)
 			}
-			e.notice()
-			e.other.notice()
+			e.noticeBreak()
+			e.other.noticeBreak()
 		}
 		l.dropLost()
 	})

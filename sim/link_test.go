@@ -15,16 +15,16 @@ import (
 // connection (or a datagram socket) with the message "first", and then calls body to send more.
 //
 // The tests use helpers of net_test.go: sink boots a node that records all messages to port 7000, normal returns a
-// message of the class core.Normal, and fixedNet returns a World without randomness other than what the test
+// message of the class core.Normal, and worldWithNet returns a World without randomness other than what the test
 // configures.
-func overLink(t *testing.T, w *World, kind string, body func(env core.Env, e core.Endpoint)) []got {
+func overLink(t *testing.T, w *World, kind string, body func(env core.Env, e core.Endpoint)) []receivedMessage {
 	t.Helper()
-	var received []got
-	w.AddNode("b", sink(w, kind, &received))
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	var received []receivedMessage
+	w.AddNode("b", recordingNode(w, kind, &received))
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		require.NoError(t, env.Sleep(env.Context(), time.Millisecond))
 		e := listen(t, env, kind, ":0")
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("first")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("first")))
 		body(env, e)
 		require.NoError(t, env.Sleep(env.Context(), time.Minute))
 	})
@@ -42,13 +42,13 @@ func TestBandwidthIsNeverExceeded(t *testing.T) {
 		bandwidth := rapid.IntRange(1000, 100_000).Draw(t, "bandwidth")
 		sizes := rapid.SliceOfN(rapid.IntRange(0, 2000), 1, 30).Draw(t, "sizes")
 		classes := rapid.SliceOfN(rapid.IntRange(0, 3), 30, 30).Draw(t, "classes")
-		w := fixedNet(1, NetworkConfig{Link: LinkConfig{
+		w := worldWithNet(1, NetworkConfig{Link: LinkConfig{
 			Latency: ConstantLatency(time.Millisecond), Bandwidth: bandwidth,
 		}})
-		var received []got
-		w.AddNode("b", sink(w, "tcp", &received))
+		var received []receivedMessage
+		w.AddNode("b", recordingNode(w, "tcp", &received))
 		var began time.Duration
-		w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+		w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 			e := listen(t, env, "tcp", ":0")
 			for i, size := range sizes {
 				m := core.Message{Class: core.Class(classes[i]), Body: make([]byte, size)}
@@ -77,7 +77,7 @@ func TestBandwidthIsNeverExceeded(t *testing.T) {
 }
 
 func TestCriticalMessageOvertakesBulkMessages(t *testing.T) {
-	w := fixedNet(1, NetworkConfig{Link: LinkConfig{
+	w := worldWithNet(1, NetworkConfig{Link: LinkConfig{
 		Latency: ConstantLatency(time.Millisecond), Bandwidth: 1000,
 	}})
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
@@ -97,8 +97,8 @@ func TestCriticalMessageOvertakesBulkMessages(t *testing.T) {
 }
 
 func TestRecvTakesTheMostUrgentFirst(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	b := w.AddNode("b", asleep)
+	w := worldWithNet(1, fixedLatency())
+	b := w.AddNode("b", idleNode)
 	var order []core.Class
 	w.Workload(b, "recv", func(env core.Env) {
 		e := listen(t, env, "tcp", ":7000")
@@ -109,7 +109,7 @@ func TestRecvTakesTheMostUrgentFirst(t *testing.T) {
 			order = append(order, m.Class)
 		}
 	})
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		nap(t, env, time.Millisecond)
 		e := listen(t, env, "tcp", ":0")
 		for _, class := range []core.Class{core.Low, core.Critical, core.Normal, core.High} {
@@ -125,28 +125,28 @@ func TestAFullQueueRefusesOnlyItsOwnClass(t *testing.T) {
 	for _, kind := range []string{"tcp", "udp"} {
 		config := fixedLatency()
 		config.Link.Queue = 3
-		w := fixedNet(1, config)
+		w := worldWithNet(1, config)
 		received := overLink(t, w, kind, func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			w.Node("b").Pause() // on "tcp", messages that b has not received count against the queue
 			for range 3 {
-				require.NoError(t, e.Send(env.Context(), "b:7000", normal("x")))
+				require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("x")))
 			}
-			err := e.Send(env.Context(), "b:7000", normal("too much"))
+			err := e.Send(env.Context(), "b:7000", normalMessage("too much"))
 			require.ErrorIs(t, err, core.ErrQueueFull)
 			require.ErrorIs(t, err, core.ErrDefinite)
 			require.NoError(t, e.Send(env.Context(), "b:7000", core.Message{Body: []byte("urgent")}))
 			nap(t, env, time.Second)
 			if kind == "tcp" {
-				require.ErrorIs(t, e.Send(env.Context(), "b:7000", normal("still")), core.ErrQueueFull)
+				require.ErrorIs(t, e.Send(env.Context(), "b:7000", normalMessage("still")), core.ErrQueueFull)
 			} else {
-				require.NoError(t, e.Send(env.Context(), "b:7000", normal("dropped at the inbox")))
+				require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("dropped at the inbox")))
 				nap(t, env, time.Second)
 				require.EqualValues(t, 1, w.NetworkStats().Dropped[DropInboxFull])
 			}
 			w.Node("b").Resume()
 			nap(t, env, time.Second)
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("again")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("again")))
 		})
 		require.Equal(t, []string{"first", "urgent", "x", "x", "x", "again"}, texts(received))
 	}
@@ -154,9 +154,9 @@ func TestAFullQueueRefusesOnlyItsOwnClass(t *testing.T) {
 
 func TestDatagramsAreLostDuplicatedAndReorderedAsConfigured(t *testing.T) {
 	const count = 2000
-	send := func(config LinkConfig) (received []got, stats NetworkStats) {
+	send := func(config LinkConfig) (received []receivedMessage, stats NetworkStats) {
 		config.Latency = ConstantLatency(time.Millisecond)
-		w := fixedNet(7, NetworkConfig{Link: config})
+		w := worldWithNet(7, NetworkConfig{Link: config})
 		received = overLink(t, w, "udp", func(env core.Env, e core.Endpoint) {
 			for i := range count {
 				m := core.Message{Body: number(uint64(i))}
@@ -187,18 +187,18 @@ func TestDatagramsAreLostDuplicatedAndReorderedAsConfigured(t *testing.T) {
 
 func TestHoldKeepsAndReleaseDeliversInOrder(t *testing.T) {
 	for _, kind := range []string{"tcp", "udp"} {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		link := Link{"a", "b"}
 		received := overLink(t, w, kind, func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			w.Hold(link)
 			w.Hold(link) // a second Hold changes nothing
 			for _, text := range []string{"1", "2", "3"} {
-				require.NoError(t, e.Send(env.Context(), "b:7000", normal(text)))
+				require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage(text)))
 			}
 			nap(t, env, time.Hour) // much longer than a keep-alive
 			w.Release(link)
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("4")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("4")))
 		})
 		require.Equal(t, []string{"first", "1", "2", "3", "4"}, texts(received))
 		require.Equal(t, received[1].at, received[3].at)
@@ -216,7 +216,7 @@ func TestHoldDoesNotDelayWhatArrivedBeforeTheConnectionWasAccepted(t *testing.T)
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, 10*time.Millisecond)
 		w.Hold(link)
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("second")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("second")))
 		nap(t, env, time.Second)
 		w.Release(link)
 	})
@@ -225,7 +225,7 @@ func TestHoldDoesNotDelayWhatArrivedBeforeTheConnectionWasAccepted(t *testing.T)
 }
 
 func TestEachDirectionIsConfiguredByItself(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	require.NoError(t, w.SetLink("a", "b", LinkConfig{Latency: ConstantLatency(time.Second)}))
 	require.Error(t, w.SetLink("a", "b", LinkConfig{Loss: -1}))
 	var answered time.Duration

@@ -18,16 +18,16 @@ func (t *transmitter) isIdle() bool { return t.current == nil && t.queued.isEmpt
 func (l *link) transmit(p *packet) {
 	t := &l.transmitter
 	p.unsent = len(p.body) + headerBytes
-	l.countAffected(func(e *effect) bool { return e.narrows })
+	l.countAffected(func(e *effect) bool { return e.limitsBandwidth })
 	t.queued.push(p)
 	if t.current != nil && p.class < t.current.class {
-		l.interrupt()
+		l.requeueCurrent()
 	}
 	l.transmitNext()
 }
 
-// interrupt returns the current packet to the head of its class's queue.
-func (l *link) interrupt() {
+// requeueCurrent returns the current packet to the head of its class's queue.
+func (l *link) requeueCurrent() {
 	t := &l.transmitter
 	if t.current == nil {
 		return

@@ -39,7 +39,7 @@ func (h *logHandler) Handle(ctx context.Context, record slog.Record) error {
 	w := h.env.world
 	w.trace.Log(w.step, w.now, h.env.lane(), w.event, string(bytes.TrimSpace(line.Bytes())))
 	if w.recordsSites() {
-		w.sites.add(w.current, "logs "+strconv.Quote(record.Message))
+		w.callSites.add(w.current, "logs "+strconv.Quote(record.Message))
 	}
 	return nil
 }

@@ -25,14 +25,14 @@ func (w *World) Run() *Failure {
 	w.ran = true
 	w.rejectOutsideRun()
 	if !w.runLoop() {
-		w.tellProbe() // a probe is a run that looks for uses of Go's own timers
+		w.reportToProbe() // a probe is a run that looks for uses of Go's own timers
 		if w.config.Blocked != nil {
 			w.config.Blocked(w.blocked)
 		}
 		return w.blocked
 	}
-	if w.sites != nil {
-		w.sites.end(w.nodes)
+	if w.callSites != nil {
+		w.callSites.end(w.nodes)
 	}
 	for _, n := range w.nodes {
 		n.kill()
@@ -124,10 +124,10 @@ func (w *World) closeSpare() {
 // a panic or exit that arrives here comes from a callback, a scan (a function passed to World.Every) or an observer.
 func (w *World) loopGuarded(done chan<- bool) {
 	finished := false
-	w.looping = goroutines.Self()
+	w.loopGoroutine = goroutines.Self()
 	defer func() {
 		p := recover()
-		w.looping = 0
+		w.loopGoroutine = 0
 		if w.heartbeat.isGivenUp() {
 			w.cleanUpBlocked()
 			return
@@ -161,15 +161,15 @@ func (w *World) loopGuarded(done chan<- bool) {
 
 // loop runs the scheduled steps and callbacks in order, and advances the virtual time, until the run ends.
 func (w *World) loop() {
-	w.urgent = true
+	w.needsAttention = true
 	for {
-		if w.urgent || w.step >= w.nextCheck {
+		if w.needsAttention || w.step >= w.nextCheck {
 			if w.betweenSteps() {
 				return
 			}
 		}
 		w.heartbeat.beat()
-		if w.pick() {
+		if w.runPickedTask() {
 			continue
 		}
 		first := w.schedule.first()
@@ -210,12 +210,12 @@ func (w *World) loop() {
 
 // betweenSteps does what cannot be done while a task runs, and reports whether the run has ended.
 func (w *World) betweenSteps() bool {
-	w.urgent = false
+	w.needsAttention = false
 	w.checkAbandoned()
 	if w.failure != nil {
 		return true
 	}
-	if w.step >= w.instantEnd {
+	if w.step >= w.clockDueStep {
 		w.Fail(KeyLivelock, fmt.Sprintf("sim: %d steps at +%v, and time does not move on",
 			maxStepsAtOnce, w.now))
 		return true
@@ -259,7 +259,7 @@ func (w *World) advance(due time.Duration) bool {
 		return false
 	}
 	w.setTime(due)
-	if due > w.boundAt {
+	if due > w.nextBoundCheck {
 		w.checkBounds()
 		return w.failure == nil
 	}
@@ -272,20 +272,20 @@ func (w *World) setTime(due time.Duration) {
 		w.probe.advance(due - w.now)
 	}
 	w.now = due
-	w.instantEnd = w.step + maxStepsAtOnce
-	w.nextCheck = min(w.nextScan, w.instantEnd)
+	w.clockDueStep = w.step + maxStepsAtOnce
+	w.nextCheck = min(w.nextScan, w.clockDueStep)
 }
 
 // checkBounds fails the run if a workload task is parked for too long, or if no workload task makes progress. Otherwise
 // it schedules the next check.
 func (w *World) checkBounds() {
-	w.boundAt = core.Forever
+	w.nextBoundCheck = core.Forever
 	for _, t := range w.workloads {
 		if t.hasEnded() {
 			continue
 		}
 		since := t.parkedAt
-		if t.verb == waitSleep || t.verb == waitNone {
+		if t.waitKind == waitSleep || t.waitKind == waitNone {
 			since = w.now
 		}
 		if w.now-since > w.config.WorkloadBound {
@@ -293,7 +293,7 @@ func (w *World) checkBounds() {
 				t.lane.Name(), t.waitsFor(), since, w.config.WorkloadBound))
 			return
 		}
-		w.boundAt = min(w.boundAt, since+w.config.WorkloadBound)
+		w.nextBoundCheck = min(w.nextBoundCheck, since+w.config.WorkloadBound)
 	}
 	w.checkProgress()
 }

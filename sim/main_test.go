@@ -14,8 +14,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// alone runs f as the workload of a World with one node, under a seed, with every event kept.
-func alone(t *testing.T, seed uint64, f func(w *World, env core.Env)) *World {
+// runOnOneNode runs f as the workload of a World with one node, under a seed, with every event kept.
+func runOnOneNode(t *testing.T, seed uint64, f func(w *World, env core.Env)) *World {
 	t.Helper()
 	w := NewWorld(Config{Chooser: choice.NewSeeded(seed), Keep: trace.All, Stalls: Quiet()})
 	n := w.AddNode("n", func(core.Env) {})
@@ -26,8 +26,8 @@ func alone(t *testing.T, seed uint64, f func(w *World, env core.Env)) *World {
 	return w
 }
 
-// failing is like the function alone, for a run that must fail. It returns the failure.
-func failing(t *testing.T, config Config, f func(w *World, env core.Env)) *Failure {
+// runUntilFailure is like the function alone, for a run that must fail. It returns the failure.
+func runUntilFailure(t *testing.T, config Config, f func(w *World, env core.Env)) *Failure {
 	t.Helper()
 	w := NewWorld(config)
 	n := w.AddNode("n", func(core.Env) {})
@@ -37,8 +37,8 @@ func failing(t *testing.T, config Config, f func(w *World, env core.Env)) *Failu
 	return failure
 }
 
-// seeds calls f with n different seeds.
-func seeds(t *testing.T, n uint64, f func(seed uint64)) {
+// forEachSeed calls f with n different seeds.
+func forEachSeed(t *testing.T, n uint64, f func(seed uint64)) {
 	t.Helper()
 	for seed := range n {
 		f(seed)

@@ -19,9 +19,9 @@ import (
 //
 //go:norace
 func (w *World) checkCaller() {
-	w.heartbeat.check()
+	w.heartbeat.exitIfAborted()
 	g := goroutines.Self()
-	if t := w.current; (t == nil || t.goroutine != g) && w.looping != 0 && w.looping != g {
+	if t := w.current; (t == nil || t.goroutine != g) && w.loopGoroutine != 0 && w.loopGoroutine != g {
 		w.rejectCaller()
 	}
 }
@@ -112,8 +112,8 @@ func (w *World) attachProbe() (detach func()) {
 	}
 }
 
-// tellProbe passes the failure of an aborted World to the probe, if there is one, unless a task has merely blocked.
-func (w *World) tellProbe() {
+// reportToProbe passes the failure of an aborted World to the probe, if there is one, unless a task has merely blocked.
+func (w *World) reportToProbe() {
 	if f := w.blocked; w.probe != nil && !strings.HasPrefix(f.Key, KeyBlocked) {
 		w.probe.Caught = &natives.Catch{Key: f.Key, Message: f.Message, Stack: f.Stack}
 	}

@@ -13,14 +13,14 @@ import (
 
 // nemesis holds the faults of one call of Inject: what the schedule drew, and what happened.
 type nemesis struct {
-	world    *World
-	faults   Faults
-	nodes    []string    // nodes at the time of Inject; nodes added later are only affected by partitions
-	noTarget []FaultKind // selected kinds that can affect none of the nodes
-	enabled  []enabledKind
-	episodes []*episode
-	begun    []*episode
-	cutOff   []string // the nodes that FaultCore, which leaves only a core of nodes, has cut off for good
+	world              *World
+	faults             Faults
+	nodes              []string    // nodes at the time of Inject; nodes added later are only affected by partitions
+	kindsWithoutTarget []FaultKind // selected kinds that can affect none of the nodes
+	enabled            []enabledKind
+	episodes           []*episode
+	begunEpisodes      []*episode
+	cutOff             []string // the nodes that FaultCore, which leaves only a core of nodes, has cut off for good
 }
 
 // enabledKind is a kind of fault that is enabled in this run.
@@ -43,7 +43,7 @@ func (w *World) Inject(faults Faults) error {
 	if err := n.faults.validate(n.nodes); err != nil {
 		return err
 	}
-	n.noTarget = n.faults.withoutTargets(n.nodes, realistic)
+	n.kindsWithoutTarget = n.faults.withoutTargets(n.nodes, realistic)
 	label := "nemesis"
 	if earlier := len(w.net.nemeses); earlier > 0 {
 		label += "~" + strconv.Itoa(earlier+1)
@@ -96,10 +96,10 @@ func (n *nemesis) drawKind(d draws) {
 }
 
 func (n *nemesis) begin(e *episode) {
-	if e.ended || e.aimed && slices.Contains(n.begun, e) {
+	if e.ended || e.aimed && slices.Contains(n.begunEpisodes, e) {
 		return
 	}
-	n.begun = append(n.begun, e)
+	n.begunEpisodes = append(n.begunEpisodes, e)
 	if e.kind == FaultCore {
 		n.loseMembers(e)
 		n.world.net.traceFault(e.String())
@@ -112,7 +112,7 @@ func (n *nemesis) begin(e *episode) {
 
 // end undoes an episode, or keeps it from beginning.
 func (n *nemesis) end(e *episode) {
-	isActive := !e.ended && e.kind != FaultCore && slices.Contains(n.begun, e)
+	isActive := !e.ended && e.kind != FaultCore && slices.Contains(n.begunEpisodes, e)
 	e.ended = true
 	if !isActive {
 		return
@@ -125,7 +125,7 @@ func (n *nemesis) end(e *episode) {
 }
 
 func (n *nemesis) apply(e *episode) {
-	switch row := e.kind.row(); {
+	switch row := e.kind.properties(); {
 	case row.onNode != nil:
 		n.applyToNode(e, row.onNode)
 	case row.onConnection != nil:
@@ -142,10 +142,10 @@ func (w *World) FaultCounts() []FaultCount {
 		counts[i].Kind = FaultKind(i)
 	}
 	for _, n := range w.net.nemeses {
-		for _, kind := range n.noTarget {
+		for _, kind := range n.kindsWithoutTarget {
 			counts[kind].NoTarget = true
 		}
-		for _, e := range n.begun {
+		for _, e := range n.begunEpisodes {
 			c := &counts[e.kind]
 			c.Injected++
 			if touched := e.affected(); touched > 0 {
@@ -178,7 +178,7 @@ func (w *World) FaultSummary() string {
 }
 
 func (n *nemesis) outcome(e *episode) string {
-	if !slices.Contains(n.begun, e) {
+	if !slices.Contains(n.begunEpisodes, e) {
 		return " (not begun)"
 	}
 	return fmt.Sprintf(" (touched %d)", e.affected())

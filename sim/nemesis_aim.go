@@ -27,9 +27,9 @@ type aimer struct {
 	from     time.Duration // no episode begins before this time
 	slot     time.Duration // the length of the intervals for each of which one episode may be drawn
 
-	sites   map[*Node]map[callName]*aimedSite // has an entry for each node that the kind may affect
-	counts  [targetCount]int64                // number of call sites by target
-	weights []uint32                          // reused for each choice
+	callSitesByNode map[*Node]map[callName]*aimedSite // has an entry for each node that the kind may affect
+	counts          [targetCount]int64                // number of call sites by target
+	weights         []uint32                          // reused for each choice
 }
 
 // aimTarget is a class of calls at which faults are aimed.
@@ -90,15 +90,15 @@ type aimedCrash struct {
 
 // addAimer aims the drawn episodes of a kind at calls, if the kind allows that.
 func (n *nemesis) addAimer(d draws, episodes []*episode, strength int, slot time.Duration) {
-	if len(episodes) == 0 || !d.kind.row().aimed { // row is the kind's entry in the table of faults
+	if len(episodes) == 0 || !d.kind.properties().aimed { // row is the kind's entry in the table of faults
 		return
 	}
 	a := &aimer{
 		nemesis: n, draws: d, strength: strength, episodes: episodes, from: n.world.now + n.faults.StartAfter,
-		slot: max(slot, 1), sites: map[*Node]map[callName]*aimedSite{},
+		slot: max(slot, 1), callSitesByNode: map[*Node]map[callName]*aimedSite{},
 	}
 	for _, name := range n.faults.Nodes[d.kind] {
-		a.sites[n.world.Node(name)] = map[callName]*aimedSite{}
+		a.callSitesByNode[n.world.Node(name)] = map[callName]*aimedSite{}
 	}
 	n.world.aimers = append(n.world.aimers, a)
 }
@@ -119,7 +119,7 @@ func (a *aimer) pending() *episode {
 
 // site returns the call site of a node, or nil if the kind does not affect the node.
 func (a *aimer) site(node *Node, target aimTarget, name callName) *aimedSite {
-	sites := a.sites[node]
+	sites := a.callSitesByNode[node]
 	if sites == nil {
 		return nil
 	}
@@ -146,9 +146,9 @@ func hitChance(gap, slot time.Duration, sites, percent int64) uint32 {
 	return uint32(min(slots*percent/100/max(sites, minAimedSites)+1, maxChance))
 }
 
-// ask draws whether a call is hit, and in which of several ways. It returns the pending episode and an answer from 1 to
-// ways, or nil. describe returns what an answer means.
-func (a *aimer) ask(node *Node, target aimTarget, name callName, ways int, describe func(int) string) (*episode, int) {
+// drawHit draws whether a call is hit, and in which of several ways. It returns the pending episode and an answer from
+// 1 to ways, or nil. describe returns what an answer means.
+func (a *aimer) drawHit(node *Node, target aimTarget, name callName, ways int, describe func(int) string) (*episode, int) {
 	if a.next == len(a.episodes) {
 		return nil, 0
 	}
@@ -193,7 +193,7 @@ func (a *aimer) reserve(e *episode, node *Node) {
 // beginNow begins a reserved episode, unless it has begun or was dropped in the meantime.
 func (a *aimer) beginNow(e *episode) {
 	n := a.nemesis
-	if e.ended || slices.Contains(n.begun, e) {
+	if e.ended || slices.Contains(n.begunEpisodes, e) {
 		return
 	}
 	e.begin, e.end = n.world.now, n.world.now+e.end-e.begin
@@ -208,7 +208,7 @@ func (w *World) aimCrash(node *Node, target aimTarget, name callName, latest mom
 		if a.draws.kind == FaultFailingDisk {
 			continue
 		}
-		e, answer := a.ask(node, target, name, int(latest), func(answer int) string {
+		e, answer := a.drawHit(node, target, name, int(latest), func(answer int) string {
 			return moment(answer).describe(a.draws.kind, cmp.Or(what, name.String()))
 		})
 		if e != nil {
@@ -251,8 +251,8 @@ func (c aimedCrash) after(t *task) {
 	}
 }
 
-// aimAtSend may crash the node of a task that has just sent a message.
-func (w *World) aimAtSend(t *task, to core.Address) {
+// maybeCrashAfterSend may crash the node of a task that has just sent a message.
+func (w *World) maybeCrashAfterSend(t *task, to core.Address) {
 	if len(w.aimers) > 0 {
 		name := callName{"send to", cmp.Or(hostOf(to), string(to))}
 		w.aimCrash(t.env.node, atSend, name, afterCall, "").after(t)

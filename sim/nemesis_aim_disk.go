@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// aimAt draws whether a planned fault is brought forward to this disk operation: the node crashes, or else the
+// drawAimedFault draws whether a planned fault is brought forward to this disk operation: the node crashes, or else the
 // operation fails. The World has an aimer for each kind of fault that can be brought forward in this way.
-func (d *Disk) aimAt(o operation) (crash aimedCrash, fails bool) {
+func (d *Disk) drawAimedFault(o operation) (crash aimedCrash, fails bool) {
 	w := d.node.world
 	if len(w.aimers) == 0 || o.class == diskRead {
 		return aimedCrash{}, false
@@ -57,7 +57,7 @@ var aftermaths = [...]aftermath{{false, 16}, {true, 16}, {false, 64}, {true, 64}
 
 // failSync draws whether the pending episode of FaultFailingDisk begins with the failure of this sync.
 func (a *aimer) failSync(d *Disk, name callName, what string) bool {
-	e, answer := a.ask(d.node, atDisk, name, len(aftermaths), func(int) string {
+	e, answer := a.drawHit(d.node, atDisk, name, len(aftermaths), func(int) string {
 		return fmt.Sprintf("its disk fails to %s; the next crashes of the run come soon after", what)
 	})
 	if e == nil {
@@ -100,7 +100,7 @@ func (n *nemesis) afterUptime(node *Node, uptime time.Duration, f func()) {
 // crashNow brings the next episode of one of the kinds forward, if there is one that may affect the node.
 func (n *nemesis) crashNow(node *Node, power powerState, kinds ...FaultKind) {
 	for _, a := range n.world.aimers {
-		if a.nemesis != n || !slices.Contains(kinds, a.draws.kind) || a.sites[node] == nil {
+		if a.nemesis != n || !slices.Contains(kinds, a.draws.kind) || a.callSitesByNode[node] == nil {
 			continue
 		}
 		if e := a.pending(); e != nil {

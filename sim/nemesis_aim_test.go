@@ -81,7 +81,7 @@ func TestCrashesAreAimedRightAfterSends(t *testing.T) {
 	counts := countChoices(t, FaultCrash, func(env core.Env) {
 		e, err := env.Listen("udp", ":1")
 		require.NoError(t, err)
-		talk(env, e, "clock:1")
+		keepSending(env, e, "clock:1")
 	}, text)
 	require.Greater(t, counts[text], 5)
 }
@@ -93,13 +93,13 @@ func TestAimingKeepsTheDrawnEpisodesAndTheirBounds(t *testing.T) {
 	isAim := func(c choice.Choice) bool { return strings.HasSuffix(c.Stream.Label(), "/at") }
 	moved := 0
 	for seed := range uint64(60) {
-		drawn := runFaulty(t, Config{Chooser: zeroes{choice.NewSeeded(seed), isAim}}, faults, logAndRotate)
+		drawn := runFaulty(t, Config{Chooser: defaultsFor{choice.NewSeeded(seed), isAim}}, faults, logAndRotate)
 		w := runFaulty(t, Config{Chooser: choice.NewSeeded(seed)}, faults, logAndRotate)
 		kept := runFaulty(t, Config{Chooser: choice.NewSeeded(seed), Keep: trace.All}, faults, logAndRotate)
 		require.Equal(t, w.Hash(), kept.Hash())
 		require.LessOrEqual(t, w.FaultsEnd(), drawn.FaultsEnd())
 		n, free := w.net.nemeses[0], map[FaultKind]time.Duration{}
-		require.Len(t, n.begun, len(n.episodes))
+		require.Len(t, n.begunEpisodes, len(n.episodes))
 		for i, e := range n.episodes {
 			original := drawn.net.nemeses[0].episodes[i]
 			require.False(t, original.aimed)
@@ -124,11 +124,11 @@ func TestNoAimedFaultFollowsEndFaults(t *testing.T) {
 		runFaulty(t, Config{Chooser: choice.NewSeeded(seed)}, faults, func(e core.Env) {
 			if w == nil {
 				w = e.(*env).world
-				w.After(2*time.Second, "end", func() { w.EndFaults(); begun = len(w.net.nemeses[0].begun) })
+				w.After(2*time.Second, "end", func() { w.EndFaults(); begun = len(w.net.nemeses[0].begunEpisodes) })
 			}
 			logAndRotate(e)
 		})
-		require.Len(t, w.net.nemeses[0].begun, begun)
+		require.Len(t, w.net.nemeses[0].begunEpisodes, begun)
 	}
 }
 

@@ -30,7 +30,7 @@ func (n *nemesis) drawLost(e *episode) bool {
 	members := slices.Clone(n.faults.Nodes[FaultCore])
 	spare := len(members) - n.faults.Core
 	e.losses = (spare*(e.strength+1) + strengths - 1) / strengths
-	for where := e.where; len(members) > 0; {
+	for where := e.targetDraw; len(members) > 0; {
 		at := where % len(members)
 		where /= len(members)
 		e.order = append(e.order, members[at])

@@ -77,7 +77,7 @@ func TestCoreIsUpAndConnectedAndTheOthersAreLost(t *testing.T) {
 func TestANodeThatCrashedForGoodCountsAsLostForFaultCore(t *testing.T) {
 	w := NewWorld(Config{Stalls: Quiet()}) // no task is delayed
 	for _, name := range coreMembers {
-		w.AddNode(name, asleep)
+		w.AddNode(name, idleNode)
 	}
 	n := &nemesis{world: w, faults: Faults{
 		Nodes: map[FaultKind][]string{FaultCore: coreMembers}, Core: 2,
@@ -108,7 +108,7 @@ func TestDefaultChoicesLoseNoNode(t *testing.T) {
 		}
 	}
 	_, faults := coreFaults(losing)
-	w := chatter(zeroes{choice.NewSeeded(losing), func(c choice.Choice) bool {
+	w := chatter(defaultsFor{choice.NewSeeded(losing), func(c choice.Choice) bool {
 		return c.Stream.Label() == "nemesis/core/episode"
 	}}, faults)
 	afterwards(t, w, faults, func() {})

@@ -13,7 +13,7 @@ type episode struct {
 	strength int // 0 to strengths-1
 	// The time of the faults is divided into slots, each with at most one episode of a kind; the index of its slot.
 	slot       int
-	where      int // 0 to places-1: selects what it affects
+	targetDraw int // 0 to places-1: selects what it affects
 	side       int // 0 to sides-1: selects the direction
 	begin, end time.Duration
 	links      func(Link) bool // the links that a link fault covers
@@ -43,11 +43,11 @@ const (
 )
 
 const (
-	strengths = 4       // number of levels of a fault's strength
-	sides     = 4       // number of values of episode.side
-	places    = 1 << 16 // number of values of episode.where, which is taken modulo the number of targets
-	offsets   = 16      // number of possible beginnings within a slot
-	lengths   = 8       // number of possible durations; each is twice the previous one, and the last is 7/8 of a slot
+	strengths     = 4       // number of levels of a fault's strength
+	faultVariants = 4       // number of values of episode.side
+	places        = 1 << 16 // number of values of episode.targetDraw, which is taken modulo the number of targets
+	offsets       = 16      // number of possible beginnings within a slot
+	lengths       = 8       // number of possible durations; each is twice the previous one, and the last is 7/8 of a slot
 )
 
 // draws makes the choices of one kind of fault. Each property of an episode, such as "where" or "when", has its own
@@ -70,14 +70,14 @@ func (d draws) drawEpisode(start, slot time.Duration) *episode {
 	query := func(what string, alternatives int) int {
 		return d.world.Choose(choice.Fault, d.label+what, alternatives)
 	}
-	hits, where, side := query("episode", 2) == 1, query("where", places), query("side", sides)
+	hits, where, side := query("episode", 2) == 1, query("where", places), query("side", faultVariants)
 	when, length := query("when", offsets), (slot-slot/8)>>(lengths-1-query("length", lengths))
 	if !hits {
 		return nil
 	}
 	length = max(length.Truncate(time.Millisecond), 1)
 	begin := start + ((slot - length) * time.Duration(when) / offsets).Truncate(time.Millisecond)
-	return &episode{kind: d.kind, where: where, side: side, begin: begin, end: begin + length}
+	return &episode{kind: d.kind, targetDraw: where, side: side, begin: begin, end: begin + length}
 }
 
 func (e *episode) String() string {

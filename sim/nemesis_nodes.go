@@ -99,7 +99,7 @@ func crash(n *nemesis, e *episode, node *Node) {
 		node.end(eventtext.Crash)
 	case e.power == powerLost:
 		node.losePower(e.power)
-	case e.side == sides-1:
+	case e.side == faultVariants-1:
 		node.crashMachine()
 	default:
 		node.Crash()
@@ -152,7 +152,7 @@ func vanish(n *nemesis, e *episode, node *Node) {
 // results.
 func disturbLookups(_ *nemesis, e *episode, node *Node) {
 	takes := [strengths]time.Duration{time.Second / 10, time.Second, 5 * time.Second, 10 * time.Second}[e.strength]
-	node.resolver = [sides]resolver{
+	node.resolver = [faultVariants]resolver{
 		{takes: takes}, {fails: true}, {takes: takes, fails: true}, {dead: e.strength + 1},
 	}[e.side]
 	e.affected = func() uint64 { return node.resolver.lookups }

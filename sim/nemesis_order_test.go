@@ -53,7 +53,7 @@ func numberedChatter(
 			}
 		})
 	}
-	w.Workload(w.AddNode("clock", asleep), "wait", func(env core.Env) {
+	w.Workload(w.AddNode("clock", idleNode), "wait", func(env core.Env) {
 		_ = env.Sleep(env.Context(), until+10*time.Minute)
 	})
 	require.NoError(t, w.Inject(everyFault()))
@@ -86,7 +86,7 @@ func TestEveryPacketIsDeliveredOrDroppedOnceWithItsReason(t *testing.T) {
 			dropped += stats.Drops()
 			require.Equal(t, stats.Sent+stats.Duplicated, stats.Delivered+stats.Drops(), "%+v", stats)
 			require.Equal(t, stats.Delivered, taken+stats.Unread, "%+v", stats)
-			for _, l := range w.net.inOrder {
+			for _, l := range w.net.orderedLinks {
 				require.Zero(t, l.waiting.length)
 				require.True(t, l.transmitter.isIdle())
 				require.Zero(t, l.datagrams)

@@ -10,7 +10,7 @@ import (
 // Each kind of fault has a row in a table, which names one of the target functions below.
 func (n *nemesis) chooseTarget(e *episode) bool {
 	allowed, named := n.faults.Nodes[e.kind]
-	row := e.kind.row()
+	row := e.kind.properties()
 	if !named && !row.namedOnly {
 		allowed = n.nodes
 	}
@@ -24,7 +24,7 @@ func (n *nemesis) chooseTarget(e *episode) bool {
 func targetCore(n *nemesis, e *episode, _ []string) bool { return n.drawLost(e) }
 
 func targetNode(_ *nemesis, e *episode, allowed []string) bool {
-	e.from = allowed[e.where%len(allowed)]
+	e.from = allowed[e.targetDraw%len(allowed)]
 	e.target = e.from
 	return true
 }
@@ -58,7 +58,7 @@ func (n *nemesis) chooseSet(e *episode, allowed []string) (set []string) {
 	if len(allowed) == len(n.nodes) && bits == len(allowed) {
 		subsets-- // without the set of all nodes
 	}
-	mask := 1 + e.where%subsets
+	mask := 1 + e.targetDraw%subsets
 	for i, name := range allowed {
 		if mask>>(i%bits)&1 == 1 {
 			set = append(set, name)
@@ -98,9 +98,9 @@ func targetSetOneWay(n *nemesis, e *episode, allowed []string) bool {
 }
 
 func (n *nemesis) choosePair(e *episode, allowed []string) {
-	e.from = allowed[e.where%len(allowed)]
+	e.from = allowed[e.targetDraw%len(allowed)]
 	others := slices.DeleteFunc(slices.Clone(n.nodes), func(name string) bool { return name == e.from })
-	e.to = others[e.where/len(allowed)%len(others)]
+	e.to = others[e.targetDraw/len(allowed)%len(others)]
 }
 
 // coverPair makes the episode affect the link from e.from to e.to and, with bothWays, the reverse link.

@@ -40,12 +40,12 @@ func chatterFor(length time.Duration, config Config, faults Faults) *World {
 				}
 				env.Go("recv "+kind, func() { _ = drain(env, e) })
 				for _, peer := range names {
-					env.Go("send "+kind+" "+peer, func() { talk(env, e, core.Address(peer+addr)) })
+					env.Go("send "+kind+" "+peer, func() { keepSending(env, e, core.Address(peer+addr)) })
 				}
 			}
 		})
 	}
-	w.Workload(w.AddNode("clock", asleep), "wait", func(env core.Env) {
+	w.Workload(w.AddNode("clock", idleNode), "wait", func(env core.Env) {
 		_ = env.Sleep(env.Context(), length)
 	})
 	if err := w.Inject(faults); err != nil {
@@ -75,7 +75,7 @@ func fill(env core.Env) {
 	}
 }
 
-func talk(env core.Env, e core.Endpoint, to core.Address) {
+func keepSending(env core.Env, e core.Endpoint, to core.Address) {
 	body := make([]byte, 200)
 	for class := core.Critical; ; class = (class + 1) % core.ClassCount {
 		_ = e.Send(env.Context(), to, core.Message{Class: class, Body: body})
@@ -155,14 +155,14 @@ func TestRecordedRunReplaysWithAllItsFaults(t *testing.T) {
 	require.Empty(t, replayer.NeverAsked())
 }
 
-// zeroes is a Chooser that takes the default 0 for the choices that its field "of" selects, and follows the seed for
-// all other choices.
-type zeroes struct {
+// defaultsFor is a Chooser that takes the default 0 for the choices that its field "of" selects, and follows the seed
+// for all other choices.
+type defaultsFor struct {
 	choice.Seeded
 	of func(choice.Choice) bool
 }
 
-func (z zeroes) Choose(c choice.Choice) int {
+func (z defaultsFor) Choose(c choice.Choice) int {
 	if z.of(c) {
 		return 0
 	}
@@ -172,7 +172,7 @@ func (z zeroes) Choose(c choice.Choice) int {
 // Setting the choice of an episode to 0 removes that episode, and leaves all other episodes as they are.
 func TestAnswerZeroRemovesOnlyItsOwnEpisode(t *testing.T) {
 	summary := func(of func(choice.Choice) bool) []string {
-		w := chatter(zeroes{choice.NewSeeded(5), of}, everyFault())
+		w := chatter(defaultsFor{choice.NewSeeded(5), of}, everyFault())
 		var episodes []string
 		for _, e := range w.net.nemeses[0].episodes {
 			episodes = append(episodes, e.String())
@@ -243,7 +243,7 @@ func TestOnlyNamedNodesCrash(t *testing.T) {
 // The end of a temporary crash must not restart a node that has crashed permanently in the meantime.
 func TestAPermanentlyCrashedNodeIsNotRestarted(t *testing.T) {
 	w := NewWorld(Config{Stalls: Quiet()})
-	node := w.AddNode("a", asleep)
+	node := w.AddNode("a", idleNode)
 	n := &nemesis{world: w}
 	crash := &episode{kind: FaultCrash, from: "a"}
 	n.apply(crash)
@@ -271,7 +271,7 @@ func leaver(takes time.Duration, then func(w *World, node *Node)) *World {
 		n.episodes = append(n.episodes, e)
 		n.begin(e)
 	})
-	w.Workload(w.AddNode("clock", asleep), "watch", func(env core.Env) {
+	w.Workload(w.AddNode("clock", idleNode), "watch", func(env core.Env) {
 		then(w, node)
 	})
 	return w
@@ -353,7 +353,7 @@ func TestFaultsOutOfBoundsAreRefused(t *testing.T) {
 		},
 	} {
 		w := NewWorld(Config{})
-		w.AddNode("a", asleep)
+		w.AddNode("a", idleNode)
 		require.ErrorContains(t, w.Inject(faults), text)
 	}
 }

@@ -78,22 +78,22 @@ func (c NetworkConfig) validate() error {
 //	host       the machine of a node, at one IP address
 //	effect     a temporary disturbance of links, by a fault or a scenario's script
 type network struct {
-	world       *World
-	config      NetworkConfig
-	links       map[Link]*link
-	names       map[*Node]string    // set by SetPeerName
-	records     map[string][]string // set by SetAddresses
-	inOrder     []*link             // links in the order of their first use, in which they are all processed
-	addresses   addressBook
-	listened    uint64    // the number of endpoints opened so far
-	effects     []*effect // the current disturbances of links
-	rules       []*Rule
-	nemeses     []*nemesis
-	lostForGood map[string]bool // nodes that crashed for good
-	memory      bodyAllocator
-	free        *packet   // packets to reuse
-	weights     [3]uint32 // a buffer for the weights of one choice
-	stats       NetworkStats
+	world           *World
+	config          NetworkConfig
+	links           map[Link]*link
+	names           map[*Node]string    // set by SetPeerName
+	records         map[string][]string // set by SetAddresses
+	orderedLinks    []*link             // links in the order of their first use, in which they are all processed
+	addresses       addressBook
+	endpointsOpened uint64    // the number of endpoints opened so far
+	effects         []*effect // the current disturbances of links
+	rules           []*Rule
+	nemeses         []*nemesis
+	lostForGood     map[string]bool // nodes that crashed for good
+	memory          bodyAllocator
+	free            *packet   // packets to reuse
+	weights         [3]uint32 // a buffer for the weights of one choice
+	stats           NetworkStats
 }
 
 func newNetwork(w *World, config NetworkConfig) *network {

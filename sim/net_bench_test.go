@@ -13,7 +13,7 @@ func BenchmarkDeliveredMessage(b *testing.B) {
 	b.Run("stream", func(b *testing.B) {
 		w := NewWorld(Config{Stalls: Quiet()})
 		w.AddNode("b", func(env core.Env) { receiveAll(b, env, false) })
-		w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+		w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 			e := listen(b, env, "tcp", ":0")
 			body := make([]byte, 100)
 			b.ReportAllocs()
@@ -31,7 +31,7 @@ func BenchmarkDeliveredMessage(b *testing.B) {
 	b.Run("answer", func(b *testing.B) {
 		w := NewWorld(Config{Stalls: Quiet()})
 		w.AddNode("b", func(env core.Env) { receiveAll(b, env, true) })
-		w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+		w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 			e := listen(b, env, "tcp", ":0")
 			body := make([]byte, 100)
 			b.ReportAllocs()

@@ -11,16 +11,16 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// faultless returns a World that answers each choice of a fault with the default. So a connection that breaks loses
-// only the messages that it cannot deliver.
-func faultless(config NetworkConfig) *World {
-	chooser := zeroes{choice.NewSeeded(1), func(c choice.Choice) bool { return c.Kind == choice.Fault }}
+// faultlessWorld returns a World that answers each choice of a fault with the default. So a connection that breaks
+// loses only the messages that it cannot deliver.
+func faultlessWorld(config NetworkConfig) *World {
+	chooser := defaultsFor{choice.NewSeeded(1), func(c choice.Choice) bool { return c.Kind == choice.Fault }}
 	return NewWorld(Config{Chooser: chooser, Stalls: Quiet(), Keep: trace.All, Network: config})
 }
 
 // A break notice is what tells the other side of a connection that the connection has broken.
 func TestBreakNoticeArrivesAfterEarlierMessages(t *testing.T) {
-	w := faultless(fixedLatency())
+	w := faultlessWorld(fixedLatency())
 	w.AddRule("slow", func(p Packet) Verdict {
 		if string(p.Body) == "slow" {
 			return DeliverAfter(time.Second)
@@ -28,7 +28,7 @@ func TestBreakNoticeArrivesAfterEarlierMessages(t *testing.T) {
 		return NextRule()
 	})
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("slow")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("slow")))
 		w.Cut("a", "b")
 		listener := w.net.addresses.find("tcp", "b:7000")
 		nap(t, env, time.Second-1)
@@ -46,7 +46,7 @@ func TestBreakNoticeDoesNotPassAHeldLink(t *testing.T) {
 		{time.Second, time.Second, 1200 * time.Millisecond},
 		{time.Hour, defaultKeepAlive, defaultKeepAlive + noticeRetry},
 	} {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			listener := w.net.addresses.find("tcp", "b:7000")
@@ -68,17 +68,17 @@ func TestBreakNoticeDoesNotPassAHeldLink(t *testing.T) {
 }
 
 func TestAPausedNodeDoesNotRespondToADial(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	var received []got
-	b := w.AddNode("b", sink(w, "tcp", &received))
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w := worldWithNet(1, fixedLatency())
+	var received []receivedMessage
+	b := w.AddNode("b", recordingNode(w, "tcp", &received))
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		nap(t, env, time.Second)
 		e := listen(t, env, "tcp", ":0")
 		b.Pause()
-		err := e.Send(env.Context(), "b:7000", normal("x"))
+		err := e.Send(env.Context(), "b:7000", normalMessage("x"))
 		require.ErrorIs(t, err, core.ErrUnreachable)
 		w.after(time.Second, 0, b.Resume)
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("y")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("y")))
 		nap(t, env, time.Second)
 	})
 	mustRun(t, w)
@@ -88,7 +88,7 @@ func TestAPausedNodeDoesNotRespondToADial(t *testing.T) {
 func TestNewBandwidthAppliesToThePacketInTransmission(t *testing.T) {
 	config := fixedLatency()
 	config.Link.Bandwidth = 1000
-	w := fixedNet(1, config)
+	w := worldWithNet(1, config)
 	var began time.Duration
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second)
@@ -103,9 +103,9 @@ func TestNewBandwidthAppliesToThePacketInTransmission(t *testing.T) {
 
 func TestMessageBytesAreInTheTraceHash(t *testing.T) {
 	hashOf := func(text string) uint64 {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal(text)))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage(text)))
 		})
 		return w.Hash()
 	}
@@ -120,9 +120,9 @@ func TestKeptTraceDescribesMessages(t *testing.T) {
 	} {
 		config := fixedLatency()
 		config.Describe = describe
-		w := fixedNet(1, config)
+		w := worldWithNet(1, config)
 		overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("hello")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("hello")))
 		})
 		var kinds []trace.Kind
 		for _, event := range w.Trace() {
@@ -135,8 +135,8 @@ func TestKeptTraceDescribesMessages(t *testing.T) {
 }
 
 func TestResponseIsCausedByItsRequestEvenIfSeveralWait(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	w.Workload(w.AddNode("b", asleep), "answer", func(env core.Env) {
+	w := worldWithNet(1, fixedLatency())
+	w.Workload(w.AddNode("b", idleNode), "answer", func(env core.Env) {
 		e := listen(t, env, "tcp", ":7000")
 		nap(t, env, time.Second)
 		for range 3 {
@@ -145,7 +145,7 @@ func TestResponseIsCausedByItsRequestEvenIfSeveralWait(t *testing.T) {
 			require.NoError(t, e.Send(env.Context(), from, core.Message{Class: m.Class}))
 		}
 	})
-	w.Workload(w.AddNode("a", asleep), "ask", func(env core.Env) {
+	w.Workload(w.AddNode("a", idleNode), "ask", func(env core.Env) {
 		nap(t, env, time.Millisecond)
 		e := listen(t, env, "tcp", ":0")
 		for _, class := range []core.Class{core.High, core.Normal, core.Low} {
@@ -176,9 +176,9 @@ func TestResponseIsCausedByItsRequestEvenIfSeveralWait(t *testing.T) {
 func TestRecvIsAnInterleavingPointAlsoWithAMessageWaiting(t *testing.T) {
 	orders := make(map[string]bool)
 	for seed := range uint64(30) {
-		w := fixedNet(seed, fixedLatency())
+		w := worldWithNet(seed, fixedLatency())
 		order := ""
-		b := w.AddNode("b", asleep)
+		b := w.AddNode("b", idleNode)
 		w.Workload(b, "recv", func(env core.Env) {
 			e := listen(t, env, "udp", ":7000")
 			nap(t, env, time.Second)
@@ -189,11 +189,11 @@ func TestRecvIsAnInterleavingPointAlsoWithAMessageWaiting(t *testing.T) {
 				order += "r"
 			}
 		})
-		w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+		w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 			nap(t, env, time.Millisecond)
 			e := listen(t, env, "udp", ":0")
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("1")))
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("2")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("1")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("2")))
 		})
 		mustRun(t, w)
 		orders[order] = true
@@ -202,21 +202,21 @@ func TestRecvIsAnInterleavingPointAlsoWithAMessageWaiting(t *testing.T) {
 }
 
 func TestNewLoopbackConnectionIsNotOvertakenByTheOld(t *testing.T) {
-	w := faultless(fixedLatency())
+	w := faultlessWorld(fixedLatency())
 	w.AddRule("slow", func(p Packet) Verdict {
 		if string(p.Body) == "slow" {
 			return DeliverAfter(time.Second)
 		}
 		return NextRule()
 	})
-	var received []got
-	a := w.AddNode("a", sink(w, "tcp", &received))
+	var received []receivedMessage
+	a := w.AddNode("a", recordingNode(w, "tcp", &received))
 	w.Workload(a, "send", func(env core.Env) {
 		nap(t, env, time.Millisecond)
 		e := w.net.addresses.find("tcp", "a:7000")
-		require.NoError(t, e.Send(env.Context(), "a:7000", normal("slow")))
+		require.NoError(t, e.Send(env.Context(), "a:7000", normalMessage("slow")))
 		w.Cut("a", "a")
-		require.NoError(t, e.Send(env.Context(), "a:7000", normal("new")))
+		require.NoError(t, e.Send(env.Context(), "a:7000", normalMessage("new")))
 		nap(t, env, time.Minute)
 	})
 	mustRun(t, w)
@@ -224,15 +224,15 @@ func TestNewLoopbackConnectionIsNotOvertakenByTheOld(t *testing.T) {
 }
 
 func TestNodesThatDialEachOtherAtOnceKeepBothConnections(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	var a, b []got
-	w.AddNode("a", sink(w, "tcp", &a))
-	w.AddNode("b", sink(w, "tcp", &b))
+	w := worldWithNet(1, fixedLatency())
+	var a, b []receivedMessage
+	w.AddNode("a", recordingNode(w, "tcp", &a))
+	w.AddNode("b", recordingNode(w, "tcp", &b))
 	for _, pair := range [][2]string{{"a", "b"}, {"b", "a"}} {
 		w.Workload(w.Node(pair[0]), "send", func(env core.Env) {
 			nap(t, env, time.Second)
 			e := w.net.addresses.find("tcp", core.Address(pair[0]+":7000"))
-			require.NoError(t, e.Send(env.Context(), core.Address(pair[1]+":7000"), normal("hello")))
+			require.NoError(t, e.Send(env.Context(), core.Address(pair[1]+":7000"), normalMessage("hello")))
 			nap(t, env, time.Second)
 		})
 	}
@@ -249,20 +249,20 @@ func TestNodesThatDialEachOtherAtOnceKeepBothConnections(t *testing.T) {
 }
 
 func TestEarlierConnectionFromANodeIsUsedAfterTheLaterOneCloses(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	var received []got
-	b := w.AddNode("b", sink(w, "tcp", &received))
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w := worldWithNet(1, fixedLatency())
+	var received []receivedMessage
+	b := w.AddNode("b", recordingNode(w, "tcp", &received))
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		nap(t, env, time.Millisecond)
 		old, young := listen(t, env, "tcp", ":0"), listen(t, env, "tcp", ":0")
-		require.NoError(t, old.Send(env.Context(), "b:7000", normal("old")))
-		require.NoError(t, young.Send(env.Context(), "b:7000", normal("young")))
+		require.NoError(t, old.Send(env.Context(), "b:7000", normalMessage("old")))
+		require.NoError(t, young.Send(env.Context(), "b:7000", normalMessage("young")))
 		nap(t, env, time.Second)
 		require.NoError(t, young.Close())
 		nap(t, env, time.Second)
 		w.Workload(b, "answer", func(env core.Env) {
 			e := w.net.addresses.find("tcp", "b:7000")
-			require.NoError(t, e.Send(env.Context(), "a", normal("answer")))
+			require.NoError(t, e.Send(env.Context(), "a", normalMessage("answer")))
 		})
 		_, m, err := old.Recv(env.Context())
 		require.NoError(t, err)

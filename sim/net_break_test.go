@@ -15,26 +15,26 @@ func TestShortPartitionDelaysAConnectionAndLosesDatagrams(t *testing.T) {
 	for kind, want := range map[string][]string{
 		"tcp": {"first", "lost on udp", "healed"}, "udp": {"first", "healed"},
 	} {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		received := overLink(t, w, kind, func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			w.Partition([]string{"a"}, []string{"b"})
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("lost on udp")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("lost on udp")))
 			nap(t, env, defaultKeepAlive-time.Millisecond)
 			w.Heal()
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("healed")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("healed")))
 		})
 		require.Equal(t, want, texts(received))
 	}
 }
 
 func TestKeepAliveCountsFromTheLastHealing(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second)
 		for range 5 {
 			w.Partition([]string{"a"}, []string{"b"})
-			require.NoError(t, e.Send(env.Context(), "b", normal("x")))
+			require.NoError(t, e.Send(env.Context(), "b", normalMessage("x")))
 			nap(t, env, defaultKeepAlive-time.Second)
 			w.Heal()
 			nap(t, env, 500*time.Millisecond)
@@ -45,7 +45,7 @@ func TestKeepAliveCountsFromTheLastHealing(t *testing.T) {
 
 func TestLongPartitionBreaksAConnectionAtTheKeepAlive(t *testing.T) {
 	for _, oneWay := range []bool{false, true} {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			if oneWay {
@@ -53,13 +53,13 @@ func TestLongPartitionBreaksAConnectionAtTheKeepAlive(t *testing.T) {
 			} else {
 				w.Partition([]string{"a"}, []string{"b"})
 			}
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("then")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("then")))
 			nap(t, env, defaultKeepAlive)
 			require.Equal(t, oneWay, w.NetworkStats().Dropped[DropTail] == 0) // dropped before it heals
-			err := e.Send(env.Context(), "b", normal("by name"))
+			err := e.Send(env.Context(), "b", normalMessage("by name"))
 			require.ErrorIs(t, err, core.ErrDefinite)
 			w.Heal()
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("anew")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("anew")))
 		})
 		if oneWay { // what was sent against the partition's direction arrives
 			require.Equal(t, []string{"first", "then", "anew"}, texts(received))
@@ -70,16 +70,16 @@ func TestLongPartitionBreaksAConnectionAtTheKeepAlive(t *testing.T) {
 }
 
 func TestPartialPartitionLeavesTheOtherPaths(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	var b, c []got
-	w.AddNode("b", sink(w, "udp", &b))
-	w.AddNode("c", sink(w, "udp", &c))
+	w := worldWithNet(1, fixedLatency())
+	var b, c []receivedMessage
+	w.AddNode("b", recordingNode(w, "udp", &b))
+	w.AddNode("c", recordingNode(w, "udp", &c))
 	w.Partition([]string{"a"}, []string{"b"})
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		nap(t, env, time.Millisecond)
 		e := listen(t, env, "udp", ":0")
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("x")))
-		require.NoError(t, e.Send(env.Context(), "c:7000", normal("y")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("x")))
+		require.NoError(t, e.Send(env.Context(), "c:7000", normalMessage("y")))
 		nap(t, env, time.Second)
 	})
 	mustRun(t, w)
@@ -92,15 +92,15 @@ func TestPartialPartitionLeavesTheOtherPaths(t *testing.T) {
 func TestCutLosesATailOfDrawnLength(t *testing.T) {
 	lengths := make(map[int]int)
 	for seed := range uint64(60) {
-		w := fixedNet(seed, fixedLatency())
+		w := worldWithNet(seed, fixedLatency())
 		received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			for _, text := range []string{"1", "2", "3"} {
-				require.NoError(t, e.Send(env.Context(), "b:7000", normal(text)))
+				require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage(text)))
 			}
 			w.Cut("a", "b")
-			require.ErrorIs(t, e.Send(env.Context(), "b", normal("x")), core.ErrUnreachable)
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("4")))
+			require.ErrorIs(t, e.Send(env.Context(), "b", normalMessage("x")), core.ErrUnreachable)
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("4")))
 		})
 		all := texts(received)
 		kept := len(all) - 2
@@ -111,21 +111,21 @@ func TestCutLosesATailOfDrawnLength(t *testing.T) {
 }
 
 func TestPeerOfACutLosesItsSendsUntilItLearnsOfTheCut(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	a := w.AddNode("a", asleep)
+	w := worldWithNet(1, fixedLatency())
+	a := w.AddNode("a", idleNode)
 	w.AddNode("b", func(env core.Env) {
 		e := listen(t, env, "tcp", ":7000")
 		from, _, err := e.Recv(env.Context())
 		require.NoError(t, err)
 		w.Cut("a", "b")
-		require.NoError(t, e.Send(env.Context(), from, normal("vanishes")))
+		require.NoError(t, e.Send(env.Context(), from, normalMessage("vanishes")))
 		nap(t, env, time.Millisecond)
-		require.ErrorIs(t, e.Send(env.Context(), from, normal("x")), core.ErrUnreachable)
+		require.ErrorIs(t, e.Send(env.Context(), from, normalMessage("x")), core.ErrUnreachable)
 	})
 	w.Workload(a, "send", func(env core.Env) {
 		nap(t, env, time.Millisecond)
 		e := listen(t, env, "tcp", ":0")
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("x")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("x")))
 		nap(t, env, time.Second)
 	})
 	mustRun(t, w)
@@ -135,17 +135,17 @@ func TestPeerOfACutLosesItsSendsUntilItLearnsOfTheCut(t *testing.T) {
 func TestHalfOpenConnectionLosesMessagesUntilTheKeepAlive(t *testing.T) {
 	config := fixedLatency()
 	config.Link.Queue = 2 // lost messages must not fill it
-	w := fixedNet(1, config)
+	w := worldWithNet(1, config)
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second)
 		w.HalfOpen("a", "b")
 		for range 4 {
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("swallowed")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("swallowed")))
 			nap(t, env, time.Second)
 		}
 		nap(t, env, time.Second)
-		require.ErrorIs(t, e.Send(env.Context(), "b", normal("x")), core.ErrUnreachable)
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("anew")))
+		require.ErrorIs(t, e.Send(env.Context(), "b", normalMessage("x")), core.ErrUnreachable)
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("anew")))
 	})
 	require.Equal(t, []string{"first", "anew"}, texts(received))
 	require.EqualValues(t, 4, w.NetworkStats().Dropped[DropBroken])
@@ -155,12 +155,12 @@ func TestHalfOpenConnectionLosesMessagesUntilTheKeepAlive(t *testing.T) {
 func TestResetIsIndefiniteAndTheMessageArrivesOrNot(t *testing.T) {
 	arrived := make(map[bool]int)
 	for seed := range uint64(40) {
-		w := fixedNet(seed, fixedLatency())
+		w := worldWithNet(seed, fixedLatency())
 		received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			config := LinkConfig{Latency: ConstantLatency(time.Millisecond), Reset: perMille}
 			require.NoError(t, w.SetLink("a", "b", config))
-			err := e.Send(env.Context(), "b:7000", normal("perhaps"))
+			err := e.Send(env.Context(), "b:7000", normalMessage("perhaps"))
 			require.ErrorIs(t, err, core.ErrIndefinite)
 			require.NotErrorIs(t, err, core.ErrDefinite)
 		})
@@ -172,7 +172,7 @@ func TestResetIsIndefiniteAndTheMessageArrivesOrNot(t *testing.T) {
 
 func TestCrashBreaksConnectionsAtThePeers(t *testing.T) {
 	for _, silent := range []bool{false, true} {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 			nap(t, env, time.Second)
 			b := w.Node("b")
@@ -180,19 +180,19 @@ func TestCrashBreaksConnectionsAtThePeers(t *testing.T) {
 				b.Vanish() // crashes the machine, so that its peers get no notice
 			}
 			b.Crash()
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("vanishes")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("vanishes")))
 			if silent {
 				nap(t, env, defaultKeepAlive-time.Millisecond)
-				require.NoError(t, e.Send(env.Context(), "b:7000", normal("vanishes too")))
+				require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("vanishes too")))
 				nap(t, env, time.Millisecond)
 			} else {
 				nap(t, env, time.Millisecond)
 			}
-			require.ErrorIs(t, e.Send(env.Context(), "b:7000", normal("x")), core.ErrUnreachable)
+			require.ErrorIs(t, e.Send(env.Context(), "b:7000", normalMessage("x")), core.ErrUnreachable)
 			b.Restart()
 			nap(t, env, time.Millisecond)
-			require.ErrorIs(t, e.Send(env.Context(), "b", normal("x")), core.ErrUnreachable)
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("anew")))
+			require.ErrorIs(t, e.Send(env.Context(), "b", normalMessage("x")), core.ErrUnreachable)
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("anew")))
 		})
 		require.Equal(t, []string{"first", "anew"}, texts(received))
 	}
@@ -201,15 +201,15 @@ func TestCrashBreaksConnectionsAtThePeers(t *testing.T) {
 func TestCrashLosesWhatWasNotYetTransmitted(t *testing.T) {
 	config := fixedLatency()
 	config.Link.Bandwidth = 1000
-	w := faultless(config) // so that only unavoidable losses occur
-	var received []got
-	w.AddNode("b", sink(w, "tcp", &received))
+	w := faultlessWorld(config) // so that only unavoidable losses occur
+	var received []receivedMessage
+	w.AddNode("b", recordingNode(w, "tcp", &received))
 	a := w.AddNode("a", func(env core.Env) {
 		nap(t, env, time.Millisecond)
 		e := listen(t, env, "tcp", ":0")
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("1"))) // 33 ms each
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("2")))
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("3")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("1"))) // 33 ms each
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("2")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("3")))
 		_, _, err := e.Recv(env.Context())
 		require.NoError(t, err)
 	})
@@ -219,13 +219,13 @@ func TestCrashLosesWhatWasNotYetTransmitted(t *testing.T) {
 }
 
 func TestPausedNodeFindsWhatArrivedMeanwhile(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second)
 		b := w.Node("b")
 		b.Pause()
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("1")))
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("2")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("1")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("2")))
 		nap(t, env, time.Hour)
 		b.Resume()
 	})
@@ -237,9 +237,9 @@ func TestCloseLosesNothingThatWasSent(t *testing.T) {
 	for seed := range uint64(20) {
 		config := fixedLatency()
 		config.Link.Bandwidth = int(seed) * 10 // up to 6 s a message: longer than a keep-alive
-		w := fixedNet(seed, config)
+		w := worldWithNet(seed, config)
 		received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("second")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("second")))
 			require.NoError(t, e.Close())
 		})
 		require.Equal(t, []string{"first", "second"}, texts(received))
@@ -247,7 +247,7 @@ func TestCloseLosesNothingThatWasSent(t *testing.T) {
 }
 
 func TestRepliesGoToTheNewIncarnation(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	boots := 0
 	var received []int
 	w.AddNode("b", func(env core.Env) {
@@ -275,7 +275,7 @@ func TestRepliesGoToTheNewIncarnation(t *testing.T) {
 	for i := range 5 {
 		w.after(time.Duration(10+10*i)*time.Millisecond, 0, a.Restart)
 	}
-	w.Workload(w.AddNode("clock", asleep), "wait", func(env core.Env) { nap(t, env, 70*time.Millisecond) })
+	w.Workload(w.AddNode("clock", idleNode), "wait", func(env core.Env) { nap(t, env, 70*time.Millisecond) })
 	mustRun(t, w)
 	require.Equal(t, 6, boots)
 	for own := 1; own <= 6; own++ {

@@ -19,8 +19,8 @@ type conn struct {
 	peer     *peer
 	sequence uint64 // from TakeTurn: it orders the connections that have carried this side's messages
 
-	accepting *peers.Greeting[*conn] // set until this side has attached the connection
-	early     queue                  // packets that arrived before the connection was attached
+	accepting    *peers.Greeting[*conn] // set until this side has attached the connection
+	earlyPackets queue                  // packets that arrived before the connection was attached
 
 	broken  bool // the connection is broken: both ends have the same value
 	noticed bool // this side has learned that it is broken
@@ -37,7 +37,7 @@ type conn struct {
 
 	// Only a realistic network uses these.
 	path      *tcpPath // the model of TCP for what this side sends
-	keeper    keeper   // watches the connection for silence
+	keepAlive keeper   // watches the connection for silence
 	handshake *stage   // set while the dialer waits for the hello of its peer
 }
 
@@ -50,7 +50,7 @@ func (e *conn) TakeTurn(turn uint64) { e.sequence = turn }
 // connect makes a connection between two endpoints, and returns the dialer's side. dial is the dialer's number for this
 // attempt to connect. Both ends of a loopback connection belong to one endpoint, which sends at the dialer's side.
 func (n *network) connect(dialer, listener *endpoint, dial uint64) *conn {
-	a := n.greet(dialer, listener, dial)
+	a := n.newUnattached(dialer, listener, dial)
 	a.finishAccepting()
 	if listener == dialer {
 		a.other.peer = a.peer
@@ -61,17 +61,17 @@ func (n *network) connect(dialer, listener *endpoint, dial uint64) *conn {
 	return a
 }
 
-// greet makes a connection that neither side has attached yet, and returns the dialer's side.
-func (n *network) greet(dialer, listener *endpoint, dial uint64) *conn {
+// newUnattached makes a connection that neither side has attached yet, and returns the dialer's side.
+func (n *network) newUnattached(dialer, listener *endpoint, dial uint64) *conn {
 	a, b := &conn{endpoint: dialer}, &conn{endpoint: listener}
 	a.other, b.other = b, a
 	a.link = n.link(Link{dialer.node.name, listener.node.name})
 	b.link = n.link(Link{listener.node.name, dialer.node.name})
-	dialer.inOrder = append(dialer.inOrder, a)
+	dialer.allConns = append(dialer.allConns, a)
 	if listener != dialer {
 		greeting := listener.peers.Greet(dialer.id, dialer.name, dial)
 		b.peer, b.accepting = greeting.Peer, &greeting
-		listener.inOrder = append(listener.inOrder, b)
+		listener.allConns = append(listener.allConns, b)
 	}
 	greeting := dialer.peers.GreetDialled(listener.id, listener.name, dial)
 	a.peer, a.accepting = greeting.Peer, &greeting
@@ -116,7 +116,7 @@ func (e *conn) attach(greeting peers.Greeting[*conn]) bool {
 // deliverEarly delivers what arrived before the connection was attached. These packets have left the link: if it is
 // held or blocked by now they must not wait there, behind packets that were sent later.
 func (e *conn) deliverEarly() {
-	for p := e.early.pop(); p != nil; p = e.early.pop() {
+	for p := e.earlyPackets.pop(); p != nil; p = e.earlyPackets.pop() {
 		if p.lost {
 			e.endpoint.net.drop(p, DropTail)
 		} else {
@@ -155,7 +155,7 @@ func (e *conn) unlink(p *packet) {
 		e.lost--
 	}
 	if e.noticeFollows && e.inTransit == e.lost {
-		e.other.notice()
+		e.other.noticeBreak()
 	}
 }
 
@@ -220,7 +220,7 @@ func (n *network) connections(key Link) []*conn {
 		if e.node.name != key.From {
 			continue
 		}
-		for _, side := range e.inOrder {
+		for _, side := range e.allConns {
 			if side.link.key == key {
 				sides = append(sides, side)
 			}
@@ -229,8 +229,8 @@ func (n *network) connections(key Link) []*conn {
 	return sides
 }
 
-// notice records that this side knows that the connection is broken: the next Send makes a new one.
-func (e *conn) notice() {
+// noticeBreak records that this side knows that the connection is broken: the next Send makes a new one.
+func (e *conn) noticeBreak() {
 	if e.noticed {
 		return
 	}
@@ -272,14 +272,14 @@ func (e *conn) noticeIfPassed(waited time.Duration) {
 		// The link may be blocked before the last packet arrives.
 		net.after(net.config.KeepAlive, func() { e.noticeIfPassed(waited) })
 	default:
-		e.notice()
+		e.noticeBreak()
 	}
 }
 
 // cut breaks the connection. This side notices it now, the other when the notice has arrived.
 func (e *conn) cut() {
 	if e.broken {
-		e.notice()
+		e.noticeBreak()
 		return
 	}
 	e.resetAt(loseTail)
@@ -288,7 +288,7 @@ func (e *conn) cut() {
 // close breaks the connection after the last packet that was sent here: none is lost.
 func (e *conn) close() {
 	if e.broken {
-		e.notice()
+		e.noticeBreak()
 		return
 	}
 	e.resetAt(loseNone)
@@ -301,7 +301,7 @@ func (e *conn) halfOpen() {
 		return
 	}
 	e.breakConnection(loseAll, loseTail)
-	e.other.notice()
+	e.other.noticeBreak()
 	e.blackHole() // nothing gets through in either direction
 	e.noticeBySilence()
 }
@@ -310,6 +310,6 @@ func (e *conn) halfOpen() {
 // network, where the connection's keeper detects the silence.
 func (e *conn) noticeBySilence() {
 	if net := e.endpoint.net; !net.config.Realistic {
-		net.after(net.config.KeepAlive, e.notice)
+		net.after(net.config.KeepAlive, e.noticeBreak)
 	}
 }

@@ -10,7 +10,7 @@ func (n *network) deliver(p *packet) {
 	// A packet with p.to belongs to a TCP connection, and p.to is the receiving side. Any other packet is a datagram.
 	if p.to != nil {
 		if p.to.accepting != nil { // the receiver has not finished accepting the connection
-			p.to.early.push(p)
+			p.to.earlyPackets.push(p)
 			return
 		}
 		if !p.to.receives() {

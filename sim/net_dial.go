@@ -73,11 +73,11 @@ func (d *dial) request() {
 		return
 	}
 	trip := d.forward.drawLatency(core.Critical, nil) + d.backward.drawLatency(core.Critical, nil)
-	d.from.net.travel(trip, d.answerDue, d.forward, d.backward)
+	d.from.net.travel(trip, d.onResponseDue, d.forward, d.backward)
 }
 
-// answerDue is called when the response would arrive, if there is one.
-func (d *dial) answerDue() {
+// onResponseDue is called when the response would arrive, if there is one.
+func (d *dial) onResponseDue() {
 	if d.done {
 		return
 	}

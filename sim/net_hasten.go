@@ -37,15 +37,16 @@ func (l *link) slowest() time.Duration {
 	return longest
 }
 
-// hasten moves forward the arrival of everything in transit. It is called when the latency of links has become shorter.
-func (n *network) hasten() {
+// advanceArrivals moves forward the arrival of everything in transit. It is called when the latency of links has become
+// shorter.
+func (n *network) advanceArrivals() {
 	// A lane is one direction of a connection, for one class of messages.
 	type lane struct {
 		side  *conn
 		class core.Class
 	}
 	last := map[lane]time.Duration{} // no packet overtakes another packet of its connection and class
-	n.world.schedule.hasten(func(t *ticket, due time.Duration) time.Duration {
+	n.world.schedule.reschedule(func(t *ticket, due time.Duration) time.Duration {
 		switch c := t.callback.(type) {
 		case *transit:
 			var longest time.Duration

@@ -26,9 +26,9 @@ func slowUntil(w *World, end time.Duration) {
 func TestMessagesInTransitArriveSoonAfterTheLinkRecovers(t *testing.T) {
 	const recovers, slowest = 2 * time.Second, 1500 * time.Microsecond
 	late := 0 // messages that were in transit for longer than the normal latency
-	seeds(t, 20, func(seed uint64) {
+	forEachSeed(t, 20, func(seed uint64) {
 		for _, kind := range []string{"tcp", "udp"} {
-			w := fixedNet(seed, NetworkConfig{})
+			w := worldWithNet(seed, NetworkConfig{})
 			received := overLink(t, w, kind, func(env core.Env, e core.Endpoint) {
 				nap(t, env, time.Second-time.Duration(env.Now()))
 				slowUntil(w, recovers-time.Second)
@@ -37,7 +37,7 @@ func TestMessagesInTransitArriveSoonAfterTheLinkRecovers(t *testing.T) {
 					require.NoError(t, e.Send(env.Context(), "b:7000", m))
 				}
 				nap(t, env, recovers-time.Duration(env.Now()))
-				require.NoError(t, e.Send(env.Context(), "b:7000", normal("after")))
+				require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("after")))
 			})
 			require.Len(t, received, 42)
 			last := map[core.Class]string{}
@@ -57,7 +57,7 @@ func TestMessagesInTransitArriveSoonAfterTheLinkRecovers(t *testing.T) {
 }
 
 func TestARulesDelayOutlastsASlowLink(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	w.AddRule("late", func(p Packet) Verdict {
 		if string(p.Body) == "late" {
 			return DeliverAfter(10 * time.Second)
@@ -67,8 +67,8 @@ func TestARulesDelayOutlastsASlowLink(t *testing.T) {
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second-time.Duration(env.Now()))
 		slowUntil(w, time.Second)
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("late")))
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("behind it")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("late")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("behind it")))
 	})
 	require.Equal(t, []string{"first", "late", "behind it"}, texts(received))
 	require.Equal(t, 11*time.Second, received[1].at)
@@ -76,15 +76,15 @@ func TestARulesDelayOutlastsASlowLink(t *testing.T) {
 }
 
 func TestADelayedMessageDoesNotInheritTheLatencyOfEarlierMessages(t *testing.T) {
-	w := fixedNet(1, NetworkConfig{})
+	w := worldWithNet(1, NetworkConfig{})
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
 		nap(t, env, time.Second-time.Duration(env.Now()))
 		slowUntil(w, time.Millisecond)
 		for range 20 {
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("slow")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("slow")))
 		}
 		w.AddRule("late", func(Packet) Verdict { return DeliverAfter(10 * time.Millisecond) })
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("late")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("late")))
 	})
 	require.Len(t, received, 22)
 	require.Equal(t, 1011*time.Millisecond, received[21].at)
@@ -101,15 +101,15 @@ func TestADialOverASlowLinkEndsInTime(t *testing.T) {
 		"link without faults": {latency: 2 * time.Second, latest: 3 * time.Second, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seeds(t, 20, func(seed uint64) {
-				w := fixedNet(seed, NetworkConfig{Link: LinkConfig{Latency: ConstantLatency(test.latency)}})
-				var received []got
-				w.AddNode("b", sink(w, "tcp", &received))
+			forEachSeed(t, 20, func(seed uint64) {
+				w := worldWithNet(seed, NetworkConfig{Link: LinkConfig{Latency: ConstantLatency(test.latency)}})
+				var received []receivedMessage
+				w.AddNode("b", recordingNode(w, "tcp", &received))
 				if test.slow {
 					slowUntil(w, time.Second)
 				}
-				w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
-					err := listen(t, env, "tcp", ":0").Send(env.Context(), "b:7000", normal("first"))
+				w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
+					err := listen(t, env, "tcp", ":0").Send(env.Context(), "b:7000", normalMessage("first"))
 					require.Equal(t, test.fails, err != nil, "%v", err)
 					require.LessOrEqual(t, w.Now(), test.latest)
 				})

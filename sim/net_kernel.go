@@ -55,7 +55,7 @@ func (e *conn) crash(machineCrash bool) {
 		e.stopRetransmitting()
 	}
 	if e.broken {
-		e.notice()
+		e.noticeBreak()
 		return
 	}
 	e.loseQueued()
@@ -65,7 +65,7 @@ func (e *conn) crash(machineCrash bool) {
 	} else {
 		e.other.sendBreakNotice()
 	}
-	e.notice()
+	e.noticeBreak()
 }
 
 // whenRunning calls f now, or when the node is no longer paused, which may be because it has crashed.

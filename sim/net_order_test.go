@@ -37,7 +37,7 @@ func newOrderRun(t *rapid.T) *orderRun {
 		Loss:      500, Duplicate: 500, Reorder: 500, // these must not affect a connection
 	}
 	r := &orderRun{
-		world:    fixedNet(rapid.Uint64().Draw(t, "seed"), config),
+		world:    worldWithNet(rapid.Uint64().Draw(t, "seed"), config),
 		refused:  make(map[uint64]bool),
 		received: make(map[core.Class][]uint64),
 	}
@@ -57,7 +57,7 @@ func newOrderRun(t *rapid.T) *orderRun {
 func (r *orderRun) send(t *rapid.T, count int) {
 	pauses := rapid.SliceOfN(rapid.IntRange(0, 3), count, count).Draw(t, "pauses")
 	classes := rapid.SliceOfN(rapid.IntRange(0, int(core.ClassCount)-1), count, count).Draw(t, "classes")
-	r.world.Workload(r.world.AddNode("a", asleep), "send", func(env core.Env) {
+	r.world.Workload(r.world.AddNode("a", idleNode), "send", func(env core.Env) {
 		e := listen(t, env, "tcp", ":0").(*endpoint)
 		require.NoError(t, env.Sleep(env.Context(), time.Millisecond))
 		for i := range count {
@@ -148,7 +148,7 @@ func TestWhatATCPConnectionDeliversIsAPrefixOfEachClassAndNothingTwice(t *testin
 func TestWithoutFaultsNothingIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newOrderRun(t)
-		for _, l := range r.world.net.inOrder {
+		for _, l := range r.world.net.orderedLinks {
 			l.base.Reset = 0
 			l.refresh()
 		}

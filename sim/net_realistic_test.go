@@ -15,7 +15,7 @@ import (
 // name every 100 ms. Nodes b and c receive.
 type stream struct {
 	*World
-	b, c     []got // the messages that each node has received
+	b, c     []receivedMessage // the messages that each node has received
 	refusals []error
 	sender   *endpoint
 }
@@ -25,10 +25,10 @@ const streamLength = 400 // the number of messages
 func newStream(t *testing.T, seed uint64, to core.Address) *stream {
 	config := fixedLatency()
 	config.Realistic = true
-	s := &stream{World: fixedNet(seed, config)}
-	s.AddNode("b", sink(s.World, "tcp", &s.b)) // sink boots a node that keeps all that it receives
-	s.AddNode("c", sink(s.World, "tcp", &s.c))
-	s.Workload(s.AddNode("a", asleep), "send", func(env core.Env) {
+	s := &stream{World: worldWithNet(seed, config)}
+	s.AddNode("b", recordingNode(s.World, "tcp", &s.b)) // sink boots a node that keeps all that it receives
+	s.AddNode("c", recordingNode(s.World, "tcp", &s.c))
+	s.Workload(s.AddNode("a", idleNode), "send", func(env core.Env) {
 		s.sender = listen(t, env, "tcp", ":7000").(*endpoint)
 		for n := range uint64(streamLength) {
 			_ = env.Sleep(env.Context(), 100*time.Millisecond)
@@ -125,7 +125,7 @@ func TestALookupHasItsOwnTimeout(t *testing.T) {
 
 // An endpoint's place ID tells apart machines on which the same address may exist; see peers.Placer.
 func TestPlaceIDSurvivesAProcessCrashButNotAMachineCrash(t *testing.T) {
-	w := fixedNet(1, NetworkConfig{Realistic: true})
+	w := worldWithNet(1, NetworkConfig{Realistic: true})
 	var places []string
 	node := w.AddNode("a", func(env core.Env) {
 		places = append(places, listen(t, env, "tcp", ":7000").(peers.Placer).Place())

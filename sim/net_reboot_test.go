@@ -24,7 +24,7 @@ func TestARebootedMachineResetsItsOldConnections(t *testing.T) {
 		})
 		w.AddNode("client", func(env core.Env) {
 			e, _ := env.Listen("tcp", ":0")
-			talk(env, e, "server:1")
+			keepSending(env, e, "server:1")
 		})
 		w.After(time.Second, "reboot", func() {
 			server.crashMachine()

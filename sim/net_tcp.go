@@ -23,10 +23,10 @@ type frame uint8
 const (
 	framePing frame = iota
 	framePong
-	frameHello // the hello of the side that has accepted the connection
-	frameLost  // replaces a message that is sent after the connection broke
-	frameTurn  // the dialer's first frame after the handshake
-	frameEnd   // FIN
+	frameHello      // the hello of the side that has accepted the connection
+	frameLost       // replaces a message that is sent after the connection broke
+	frameAfterHello // the dialer's first frame after the handshake
+	frameEnd        // FIN
 )
 
 // tcpPath is the sending half of one side of a connection, and the tcptime.Path of its sender.
@@ -61,7 +61,7 @@ func (s *tcpPath) After(d time.Duration, f func()) (cancel func()) {
 }
 
 func (s *tcpPath) Carries() bool {
-	return !s.blackHoled && s.side.other.endpoint.host.state == hostUp && s.side.link.carries()
+	return !s.blackHoled && s.side.other.endpoint.host.state == hostUp && s.side.link.drawDelivery()
 }
 
 // Responded is called when the peer's kernel responds to a segment. conn.noticed says that a side knows that the
@@ -81,11 +81,11 @@ func (s *tcpPath) TimedOut(retransmissions int) {
 	}
 	e.stopRetransmitting()
 	e.breakConnection(loseAll, loseNone)
-	e.notice()
+	e.noticeBreak()
 }
 
-// carries draws whether a link takes one segment to its far end.
-func (l *link) carries() bool {
+// drawDelivery draws whether a link takes one segment to its far end.
+func (l *link) drawDelivery() bool {
 	if l.blocks > 0 {
 		l.countAffected(func(e *effect) bool { return e.block })
 		return false
@@ -126,7 +126,7 @@ func (f *frameInTransit) fire() { f.from.segmentDue(segment{frame: f.frame}) }
 
 func (e *conn) sendFrame(kind frame) {
 	w, f := e.endpoint.net.world, &frameInTransit{from: e, frame: kind}
-	f.ticket.callback, e.keeper.sent = f, true
+	f.ticket.callback, e.keepAlive.sent = f, true
 	w.scheduleAt(&f.ticket, w.now+e.link.typicalLatency(), netRank, w.event)
 }
 
@@ -146,14 +146,14 @@ func (e *conn) stopRetransmitting() {
 
 // receive passes a segment of the other side to this one.
 func (e *conn) receive(next segment) {
-	e.keeper.received.Reads++
+	e.keepAlive.received.Reads++
 	switch p := next.message; {
 	case p != nil && p.lost:
 		e.endpoint.net.drop(p, DropTail)
 	case p != nil:
 		e.endpoint.net.deliver(p)
 	case next.frame == framePong:
-		e.keeper.received.Pongs++
+		e.keepAlive.received.Pongs++
 	case next.frame == frameHello && e.handshake != nil:
 		e.handshake.end(e.other.endpoint, "")
 	case next.frame == frameEnd:
@@ -172,6 +172,6 @@ func (e *conn) receiveEnd() {
 	if from := e.other; from.inTransit > from.lost {
 		from.noticeFollows = true
 	} else {
-		e.notice()
+		e.noticeBreak()
 	}
 }

@@ -51,21 +51,21 @@ func (d *dial) shakeHands(listener *endpoint) {
 			d.fail(cmp.Or(reason, errReset.Error()))
 			return
 		}
-		side.sendFrame(frameTurn)
+		side.sendFrame(frameAfterHello)
 		side.finishAccepting()
 		e.net.traceLink(side.link.key, "connected")
 		d.succeed(side)
 	})
 	sendHello := func() {
-		s.converse(listener, false, func() {
-			side = e.net.greet(e, listener, number)
+		s.exchangeWithProcess(listener, false, func() {
+			side = e.net.newUnattached(e, listener, number)
 			side.handshake = s
 			side.other.sendFrame(frameHello)
 			side.other.accept()
 		})
 	}
 	if e.node.identity != nil {
-		s.converse(listener, true, sendHello) // the extra round trip of a TLS handshake
+		s.exchangeWithProcess(listener, true, sendHello) // the extra round trip of a TLS handshake
 	} else {
 		sendHello()
 	}
@@ -73,7 +73,7 @@ func (d *dial) shakeHands(listener *endpoint) {
 
 func (d *dial) succeed(side *conn) {
 	e := d.from
-	side.keeper.dialled, side.keeper.liveness.Dialled = d.to, true
+	side.keepAlive.dialled, side.keepAlive.liveness.Dialled = d.to, true
 	e.routes[d.to] = side.peer
 	delete(e.failed, d.to)
 	d.end(nil)
@@ -138,7 +138,7 @@ func (s *stage) exchange(to *host, returns bool, timeout func(retransmissions in
 				case s.hasEnded():
 				// The segment arrives if the host is up, no fault holds up the link's traffic, and the link does not
 				// lose it.
-				case to.state == hostUp && l.holds == 0 && l.carries():
+				case to.state == hostUp && l.holds == 0 && l.drawDelivery():
 					arrived()
 				default:
 					wait := sentAt + timeout(retransmissions) - own.uptime(net.now())
@@ -203,9 +203,9 @@ func (e *endpoint) connectAny(hosts []*host, port int, deadline time.Duration, t
 	try(0)
 }
 
-// converse is like exchange, but needs a response from the listening process and not only from its kernel. So it waits
-// while that process is paused.
-func (s *stage) converse(listener *endpoint, returns bool, then func()) {
+// exchangeWithProcess is like exchange, but needs a response from the listening process and not only from its kernel.
+// So it waits while that process is paused.
+func (s *stage) exchangeWithProcess(listener *endpoint, returns bool, then func()) {
 	forward, backward := s.links(listener.host)
 	timeout := func(retransmissions int) time.Duration {
 		first := forward.drawTimer(tcptime.FirstTimeout(forward.typicalLatency() + backward.typicalLatency()))

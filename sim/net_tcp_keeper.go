@@ -39,7 +39,7 @@ func (t *ticker) fire() {
 	if e.node.paused {
 		return
 	}
-	for _, side := range slices.Clone(e.inOrder) {
+	for _, side := range slices.Clone(e.allConns) {
 		// noticed says that the side already knows that the connection is broken.
 		if side.other.endpoint != e && !side.noticed && side.handshake == nil {
 			side.checkSilence()
@@ -59,7 +59,7 @@ func (n *network) onlyPings() bool {
 }
 
 func (e *conn) checkSilence() {
-	k := &e.keeper
+	k := &e.keepAlive
 	action := k.liveness.Check(k.received, k.sent)
 	k.sent = false
 	switch action {
@@ -80,12 +80,12 @@ func (e *conn) giveUp(why string) {
 	e.endpoint.net.traceLink(e.link.key, why)
 	e.breakConnection(loseNone, loseNone)
 	e.sendFrame(frameEnd)
-	e.notice()
+	e.noticeBreak()
 }
 
 // probe tests whether the peer responds on a new connection.
 func (e *conn) probe(byName bool) {
-	k, from, pongs := &e.keeper, e.endpoint, e.keeper.received.Pongs
+	k, from, pongs := &e.keepAlive, e.endpoint, e.keepAlive.received.Pongs
 	deadline := from.net.now() + peers.ProbeTimeout(from.net.config.KeepAlive)
 	connect := func(hosts []*host) {
 		from.connectAny(hosts, portOf(k.dialled), deadline, func(listener *endpoint, _ string) {
@@ -107,7 +107,7 @@ func (e *conn) probe(byName bool) {
 // connection had received when the probe began. If the listener responds, and the connection has still received no
 // further pong after a grace period, the connection is closed and dialled again.
 func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
-	k, from, connected := &e.keeper, e.endpoint, e.endpoint.net.now()
+	k, from, connected := &e.keepAlive, e.endpoint, e.endpoint.net.now()
 	replace := func() {
 		if !e.noticed && k.received.Pongs == pongs {
 			e.giveUp("replaces a silent connection")
@@ -126,7 +126,7 @@ func (e *conn) replaceIfStuck(listener *endpoint, pongs uint64) {
 		grace := peers.ProbeGrace(from.net.config.KeepAlive, from.net.now()-connected)
 		from.net.after(grace, func() { from.node.whenRunning(replace) })
 	})
-	s.converse(listener, true, func() { s.end(listener, "") })
+	s.exchangeWithProcess(listener, true, func() { s.end(listener, "") })
 }
 
 // Redial implements peers.Redialer. Only on a realistic network can the next dial reach another node.

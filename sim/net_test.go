@@ -13,8 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// fixedNet returns a World that draws only what the test configures. With the stalls Quiet, no task is ever delayed.
-func fixedNet(seed uint64, config NetworkConfig) *World {
+// worldWithNet returns a World that draws only what the test configures. With the stalls Quiet, no task is ever
+// delayed.
+func worldWithNet(seed uint64, config NetworkConfig) *World {
 	return NewWorld(Config{
 		Chooser: choice.NewSeeded(seed), Stalls: Quiet(), Keep: trace.All, Network: config,
 	})
@@ -25,19 +26,19 @@ func fixedLatency() NetworkConfig {
 	return NetworkConfig{Link: LinkConfig{Latency: ConstantLatency(time.Millisecond)}}
 }
 
-// asleep boots a node that does nothing on its own.
-func asleep(core.Env) {}
+// idleNode boots a node that does nothing on its own.
+func idleNode(core.Env) {}
 
-// got is a message as a test's receiver saw it.
-type got struct {
+// receivedMessage is a message as a test's receiver saw it.
+type receivedMessage struct {
 	from  core.Address
 	class core.Class
 	text  string
 	at    time.Duration
 }
 
-// sink boots a node that listens at port 7000 and keeps everything that it receives.
-func sink(w *World, kind string, into *[]got) func(core.Env) {
+// recordingNode boots a node that listens at port 7000 and keeps everything that it receives.
+func recordingNode(w *World, kind string, into *[]receivedMessage) func(core.Env) {
 	return func(env core.Env) {
 		e, err := env.Listen(kind, ":7000")
 		if err != nil {
@@ -48,15 +49,15 @@ func sink(w *World, kind string, into *[]got) func(core.Env) {
 			if err != nil {
 				return
 			}
-			*into = append(*into, got{from, m.Class, string(m.Body), w.Now()})
+			*into = append(*into, receivedMessage{from, m.Class, string(m.Body), w.Now()})
 		}
 	}
 }
 
 func TestPeersSeeTheIdentityOfANode(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	for _, name := range []string{"a", "b"} {
-		node := w.AddNode(name, asleep)
+		node := w.AddNode(name, idleNode)
 		w.Workload(node, "send", func(env core.Env) {
 			e, err := env.Listen("tcp", ":7000")
 			require.NoError(t, err)
@@ -67,7 +68,7 @@ func TestPeersSeeTheIdentityOfANode(t *testing.T) {
 		}
 	}
 	seen := map[core.Address]*core.Peer{}
-	w.Workload(w.AddNode("c", asleep), "receive", func(env core.Env) {
+	w.Workload(w.AddNode("c", idleNode), "receive", func(env core.Env) {
 		e, err := env.Listen("tcp", ":7000")
 		require.NoError(t, err)
 		for range 2 {
@@ -81,7 +82,7 @@ func TestPeersSeeTheIdentityOfANode(t *testing.T) {
 }
 
 // texts returns the texts of received messages.
-func texts(all []got) []string {
+func texts(all []receivedMessage) []string {
 	var texts []string
 	for _, g := range all {
 		texts = append(texts, g.text)
@@ -89,7 +90,7 @@ func texts(all []got) []string {
 	return texts
 }
 
-func normal(text string) core.Message {
+func normalMessage(text string) core.Message {
 	return core.Message{Class: core.Normal, Body: []byte(text)}
 }
 
@@ -113,14 +114,14 @@ func number(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 func numberOf(body []byte) uint64 { return binary.BigEndian.Uint64(body) }
 
 func TestMessageTakesOneRoundTripToDialAndOneTripToArrive(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	var received []got
-	w.AddNode("b", sink(w, "tcp", &received))
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w := worldWithNet(1, fixedLatency())
+	var received []receivedMessage
+	w.AddNode("b", recordingNode(w, "tcp", &received))
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		e := listen(t, env, "tcp", "a:0")
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("one")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("one")))
 		require.Equal(t, 2*time.Millisecond, w.Now())
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("two")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("two")))
 		require.Equal(t, 2*time.Millisecond, w.Now())
 		require.NoError(t, env.Sleep(env.Context(), time.Second))
 	})
@@ -132,25 +133,25 @@ func TestMessageTakesOneRoundTripToDialAndOneTripToArrive(t *testing.T) {
 		_, ok = w.LastDelivered(nothing.From, nothing.To)
 		require.False(t, ok)
 	}
-	require.Equal(t, []got{
+	require.Equal(t, []receivedMessage{
 		{"a", core.Normal, "one", 3 * time.Millisecond}, {"a", core.Normal, "two", 3 * time.Millisecond},
 	}, received)
 }
 
 func TestFromIsTheNodeNameAndAnswersUseTheSameConnection(t *testing.T) {
 	for _, kind := range []string{"tcp", "udp"} {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		w.AddNode("b", func(env core.Env) {
 			e := listen(t, env, kind, "b:7000")
-			require.Error(t, e.Send(env.Context(), "a", normal("too early")))
+			require.Error(t, e.Send(env.Context(), "a", normalMessage("too early")))
 			from, m, err := e.Recv(env.Context())
 			require.NoError(t, err)
-			require.NoError(t, e.Send(env.Context(), from, normal("re: "+string(m.Body))))
+			require.NoError(t, e.Send(env.Context(), from, normalMessage("re: "+string(m.Body))))
 		})
-		w.Workload(w.AddNode("a", asleep), "call", func(env core.Env) {
+		w.Workload(w.AddNode("a", idleNode), "call", func(env core.Env) {
 			e := listen(t, env, kind, ":0")
 			require.NoError(t, env.Sleep(env.Context(), time.Millisecond))
-			require.NoError(t, e.Send(env.Context(), "b:7000", normal("hello")))
+			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("hello")))
 			from, m, err := e.Recv(env.Context())
 			require.NoError(t, err)
 			require.Equal(t, core.Address("b"), from)
@@ -161,9 +162,9 @@ func TestFromIsTheNodeNameAndAnswersUseTheSameConnection(t *testing.T) {
 }
 
 func TestSendToANameWithoutConnectionIsDefinitelyNotDelivered(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
-		err := listen(t, env, "tcp", ":0").Send(env.Context(), "b", normal("x"))
+	w := worldWithNet(1, fixedLatency())
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
+		err := listen(t, env, "tcp", ":0").Send(env.Context(), "b", normalMessage("x"))
 		require.ErrorIs(t, err, core.ErrDefinite)
 		require.ErrorIs(t, err, core.ErrUnreachable)
 	})
@@ -171,8 +172,8 @@ func TestSendToANameWithoutConnectionIsDefinitelyNotDelivered(t *testing.T) {
 }
 
 func TestListenClaimsAddressesUntilTheyAreFreed(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	n := w.AddNode("a", asleep)
+	w := worldWithNet(1, fixedLatency())
+	n := w.AddNode("a", idleNode)
 	w.Workload(n, "listen", func(env core.Env) {
 		first := listen(t, env, "tcp", "a:7000")
 		require.Equal(t, core.Address("a:7000"), first.Addr())
@@ -197,7 +198,7 @@ func TestListenClaimsAddressesUntilTheyAreFreed(t *testing.T) {
 }
 
 func TestCrashedNodeFreesItsAddresses(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	boots := 0
 	n := w.AddNode("a", func(env core.Env) {
 		listen(t, env, "tcp", "a:7000")
@@ -211,10 +212,10 @@ func TestCrashedNodeFreesItsAddresses(t *testing.T) {
 func TestMessageAtTheLimitPassesAndOneOverIsRefused(t *testing.T) {
 	config := fixedLatency()
 	config.MessageLimit = 100
-	w := fixedNet(1, config)
-	var received []got
-	w.AddNode("b", sink(w, "tcp", &received))
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w := worldWithNet(1, config)
+	var received []receivedMessage
+	w.AddNode("b", recordingNode(w, "tcp", &received))
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		e := listen(t, env, "tcp", ":0")
 		err := e.Send(env.Context(), "b:7000", core.Message{Body: make([]byte, 101)})
 		require.ErrorIs(t, err, core.ErrTooLarge)
@@ -232,7 +233,7 @@ func TestMessageAtTheLimitPassesAndOneOverIsRefused(t *testing.T) {
 func TestNodesShareNoMemory(t *testing.T) {
 	config := fixedLatency()
 	config.Link.Duplicate = perMille
-	w := fixedNet(1, config)
+	w := worldWithNet(1, config)
 	var bodies [][]byte
 	w.AddNode("b", func(env core.Env) {
 		e := listen(t, env, "udp", ":7000")
@@ -244,7 +245,7 @@ func TestNodesShareNoMemory(t *testing.T) {
 			bodies = append(bodies, m.Body)
 		}
 	})
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		e := listen(t, env, "udp", ":0")
 		for _, size := range []int{8, 8, 100_000} {
 			body := make([]byte, size)
@@ -265,22 +266,22 @@ func TestNodesShareNoMemory(t *testing.T) {
 }
 
 func TestRefusedDialIsDefiniteAndTheNextSendDialsAnew(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	var received []got
-	b := w.AddNode("b", sink(w, "tcp", &received))
+	w := worldWithNet(1, fixedLatency())
+	var received []receivedMessage
+	b := w.AddNode("b", recordingNode(w, "tcp", &received))
 	b.Crash()
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
 		e := listen(t, env, "tcp", ":0")
 		for _, to := range []core.Address{"b:7000", "nobody:1"} {
 			before := w.Now()
-			err := e.Send(env.Context(), to, normal("x"))
+			err := e.Send(env.Context(), to, normalMessage("x"))
 			require.ErrorIs(t, err, core.ErrUnreachable)
 			require.ErrorIs(t, err, core.ErrDefinite)
 			require.Equal(t, 2*time.Millisecond, w.Now()-before)
 		}
 		b.Restart()
 		require.NoError(t, env.Sleep(env.Context(), time.Second))
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("y")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("y")))
 		require.NoError(t, env.Sleep(env.Context(), time.Second))
 	})
 	mustRun(t, w)
@@ -288,20 +289,20 @@ func TestRefusedDialIsDefiniteAndTheNextSendDialsAnew(t *testing.T) {
 }
 
 func TestDialIntoAPartitionTimesOutOrIsCancelled(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	var received []got
-	w.AddNode("b", sink(w, "tcp", &received))
-	a := w.AddNode("a", asleep)
+	w := worldWithNet(1, fixedLatency())
+	var received []receivedMessage
+	w.AddNode("b", recordingNode(w, "tcp", &received))
+	a := w.AddNode("a", idleNode)
 	w.PartitionOneWay([]string{"b"}, []string{"a"})
 	w.Workload(a, "send", func(env core.Env) {
 		e := listen(t, env, "tcp", ":0")
-		err := e.Send(env.Context(), "b:7000", normal("x"))
+		err := e.Send(env.Context(), "b:7000", normalMessage("x"))
 		require.ErrorIs(t, err, core.ErrUnreachable)
 		require.GreaterOrEqual(t, w.Now(), defaultDialTimeout)
 		require.Less(t, w.Now(), defaultDialTimeout+time.Second)
 		ctx, cancel := env.WithTimeout(env.Context(), time.Second)
 		defer cancel()
-		err = e.Send(ctx, "b:7000", normal("x"))
+		err = e.Send(ctx, "b:7000", normalMessage("x"))
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.ErrorIs(t, err, core.ErrDefinite)
 	})
@@ -309,7 +310,7 @@ func TestDialIntoAPartitionTimesOutOrIsCancelled(t *testing.T) {
 		require.NoError(t, env.Sleep(env.Context(), 5*time.Second))
 		e := listen(t, env, "tcp", ":0")
 		w.after(1500*time.Millisecond, 0, w.Heal) // a dial is retried until it is answered
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("healed")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("healed")))
 		require.NoError(t, env.Sleep(env.Context(), time.Second))
 	})
 	mustRun(t, w)
@@ -317,11 +318,11 @@ func TestDialIntoAPartitionTimesOutOrIsCancelled(t *testing.T) {
 }
 
 func TestRefusalDoesNotPassAPartition(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	w.AddNode("b", asleep)
+	w := worldWithNet(1, fixedLatency())
+	w.AddNode("b", idleNode)
 	w.Partition([]string{"a"}, []string{"b"})
-	w.Workload(w.AddNode("a", asleep), "send", func(env core.Env) {
-		err := listen(t, env, "tcp", ":0").Send(env.Context(), "b:7000", normal("x"))
+	w.Workload(w.AddNode("a", idleNode), "send", func(env core.Env) {
+		err := listen(t, env, "tcp", ":0").Send(env.Context(), "b:7000", normalMessage("x"))
 		require.ErrorIs(t, err, core.ErrUnreachable)
 		require.GreaterOrEqual(t, w.Now(), defaultDialTimeout)
 	})
@@ -329,9 +330,9 @@ func TestRefusalDoesNotPassAPartition(t *testing.T) {
 }
 
 func TestCloseEndsRecvAndDialWithErrClosed(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	a := w.AddNode("a", asleep)
-	w.AddNode("b", asleep).Pause()
+	w := worldWithNet(1, fixedLatency())
+	a := w.AddNode("a", idleNode)
+	w.AddNode("b", idleNode).Pause()
 	w.Workload(a, "close", func(env core.Env) {
 		e := listen(t, env, "tcp", ":0")
 		env.Go("recv", func() {
@@ -339,7 +340,7 @@ func TestCloseEndsRecvAndDialWithErrClosed(t *testing.T) {
 			require.ErrorIs(t, err, core.ErrClosed)
 		})
 		env.Go("send", func() {
-			err := e.Send(env.Context(), "b:7000", normal("x"))
+			err := e.Send(env.Context(), "b:7000", normalMessage("x"))
 			require.True(t, errors.Is(err, core.ErrClosed) || errors.Is(err, core.ErrUnreachable))
 		})
 		require.NoError(t, env.Sleep(env.Context(), time.Millisecond))
@@ -347,7 +348,7 @@ func TestCloseEndsRecvAndDialWithErrClosed(t *testing.T) {
 		require.NoError(t, env.Sleep(env.Context(), time.Second))
 		_, _, err := e.Recv(env.Context())
 		require.ErrorIs(t, err, core.ErrClosed)
-		err = e.Send(env.Context(), "b:7000", normal("x"))
+		err = e.Send(env.Context(), "b:7000", normalMessage("x"))
 		require.ErrorIs(t, err, core.ErrClosed)
 		require.ErrorIs(t, err, core.ErrDefinite)
 	})
@@ -355,8 +356,8 @@ func TestCloseEndsRecvAndDialWithErrClosed(t *testing.T) {
 }
 
 func TestRecvEndsWithItsContextAndPrefersAMessage(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	a := w.AddNode("a", asleep)
+	w := worldWithNet(1, fixedLatency())
+	a := w.AddNode("a", idleNode)
 	w.Workload(a, "recv", func(env core.Env) {
 		e := listen(t, env, "tcp", "a:7000")
 		ctx, cancel := env.WithTimeout(env.Context(), time.Second)
@@ -365,7 +366,7 @@ func TestRecvEndsWithItsContextAndPrefersAMessage(t *testing.T) {
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.Equal(t, time.Second, w.Now())
 
-		require.NoError(t, e.Send(env.Context(), "a:7000", normal("to myself")))
+		require.NoError(t, e.Send(env.Context(), "a:7000", normalMessage("to myself")))
 		require.NoError(t, env.Sleep(env.Context(), time.Second))
 		from, m, err := e.Recv(ctx)
 		require.NoError(t, err)
@@ -376,8 +377,8 @@ func TestRecvEndsWithItsContextAndPrefersAMessage(t *testing.T) {
 }
 
 func TestPortsRunOutWithAnErrorAndAreGivenAgain(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
-	w.Workload(w.AddNode("a", asleep), "listen", func(env core.Env) {
+	w := worldWithNet(1, fixedLatency())
+	w.Workload(w.AddNode("a", idleNode), "listen", func(env core.Env) {
 		var all []core.Endpoint
 		for {
 			e, err := env.Listen("tcp", "a:0")

@@ -20,7 +20,7 @@ func (n *network) traceSend(p *packet, sender *Node) {
 		w.trace.Describe(p.describe())
 	}
 	if w.recordsSites() {
-		w.sites.add(w.current, eventtext.WithoutDetails(p.describe()))
+		w.callSites.add(w.current, eventtext.WithoutDetails(p.describe()))
 	}
 }
 

@@ -112,11 +112,11 @@ func (n *Node) kill() {
 		w.cancel(&t.ticket) // removes the task from the World's schedule
 	}
 	e.dead = true
-	for _, c := range e.timed {
+	for _, c := range e.timedContexts {
 		w.cancel(&c.timer)
 	}
 	w.abandoned = append(w.abandoned, e.tasks...)
-	w.urgent = true
+	w.needsAttention = true
 	n.delayed = n.Delayed()
 	n.delays = nil
 	n.env, n.paused, n.ready = nil, false, nil
@@ -280,7 +280,7 @@ func (e *env) rescheduleTimers(old steadyClock) {
 		}
 	}
 	e.removeExpiredTimers()
-	for _, c := range e.timed {
+	for _, c := range e.timedContexts {
 		e.countDrift()
 		c.due = e.steady.timeOf(old.read(c.due), w.now)
 		w.scheduleAt(&c.timer, c.due, 0, c.timer.cause)

@@ -38,5 +38,5 @@ func Exit(of core.Env, downtime time.Duration) {
 func (w *World) isHeldDown(node *Node) bool {
 	holds := func(e *episode) bool { return !e.ended && slices.Contains(e.down, node) }
 	return w.net.lostForGood[node.name] ||
-		slices.ContainsFunc(w.net.nemeses, func(n *nemesis) bool { return slices.ContainsFunc(n.begun, holds) })
+		slices.ContainsFunc(w.net.nemeses, func(n *nemesis) bool { return slices.ContainsFunc(n.begunEpisodes, holds) })
 }

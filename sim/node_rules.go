@@ -73,7 +73,7 @@ func (r *nodeRules) AllowSpuriousWakeUps() {
 func (r *nodeRules) requireLoop() {
 	if r.wake == nil {
 		r.env.world.Fail(KeyConfig, "sim: these rules have no loop: pass its Signal to core.NewRules"+
-			inBrackets(callerOutside()))
+			inBrackets(callerUnderTest()))
 	}
 }
 
@@ -98,7 +98,7 @@ func (r *nodeRules) describeBroken(name string, stack []uintptr) string {
 
 func (r *nodeRules) Owe(o core.Obligation) {
 	if o.Name == "" || o.Done == nil {
-		r.env.world.Fail(KeyConfig, "sim: an obligation needs Name and Done"+inBrackets(callerOutside()))
+		r.env.world.Fail(KeyConfig, "sim: an obligation needs Name and Done"+inBrackets(callerUnderTest()))
 		return
 	}
 	if r.ended { // The loop has returned. Resume the checks, since its early return may be the bug.
@@ -209,7 +209,7 @@ func (r *nodeRules) check(t *task) {
 func (o *obligation) fail(t *task, lacksLoop bool) {
 	w, how := t.env.world, "ends"
 	if !t.ended {
-		how = "waits" + inBrackets(callerOutside())
+		how = "waits" + inBrackets(callerUnderTest())
 	}
 	if lacksLoop {
 		how += "; no task has ever waited on the Signal of its loop"

@@ -11,7 +11,7 @@ import (
 )
 
 func TestNodeListsItsLivingTasks(t *testing.T) {
-	alone(t, 1, func(w *World, env core.Env) {
+	runOnOneNode(t, 1, func(w *World, env core.Env) {
 		n := w.Node("n")
 		require.True(t, n.HasTasks())
 		stay := core.NewLatch(env)
@@ -25,7 +25,7 @@ func TestNodeListsItsLivingTasks(t *testing.T) {
 }
 
 func TestNodeThatIsDownHasNoTasks(t *testing.T) {
-	alone(t, 1, func(w *World, env core.Env) {
+	runOnOneNode(t, 1, func(w *World, env core.Env) {
 		other := w.AddNode("other", func(env core.Env) { _ = env.Sleep(env.Context(), time.Hour) })
 		require.NoError(t, env.Sleep(env.Context(), ms))
 		require.True(t, other.HasTasks())
@@ -37,8 +37,8 @@ func TestNodeThatIsDownHasNoTasks(t *testing.T) {
 
 func TestDelayedCountsPausesAndStalls(t *testing.T) {
 	w := NewWorld(Config{Stalls: Quiet()}) // no task is stalled
-	n := w.AddNode("n", asleep)
-	w.Workload(w.AddNode("clock", asleep), "main", func(env core.Env) {
+	n := w.AddNode("n", idleNode)
+	w.Workload(w.AddNode("clock", idleNode), "main", func(env core.Env) {
 		wait := func(d time.Duration) { _ = env.Sleep(env.Context(), d) }
 		wait(ms)
 		require.Zero(t, n.Delayed())
@@ -81,23 +81,23 @@ func TestDelayedCountsPausesAndStalls(t *testing.T) {
 }
 
 func TestCausesAreKnownDuringTheRun(t *testing.T) {
-	alone(t, 3, func(w *World, env core.Env) {
+	runOnOneNode(t, 3, func(w *World, env core.Env) {
 		w.RememberCauses(1000)
 		signal := env.NewSignal()
 		ring, notified := uint64(0), uint64(0)
 		w.Observe(func(o Observation) {
-			if o.Event == fact("ring") {
+			if o.Event == textEvent("ring") {
 				ring, _ = w.Cause(o.ID)
 			} else {
 				notified, _ = w.Cause(o.ID)
 			}
 		})
 		env.Go("ringer", func() {
-			env.Note(fact("ring"))
+			env.Note(textEvent("ring"))
 			signal.Notify()
 		})
 		_ = signal.Wait(env.Context(), core.Forever)
-		env.Note(fact("rung"))
+		env.Note(textEvent("rung"))
 		cause, lane := w.Cause(notified)
 		require.Equal(t, ring, cause, "the notifying step is the cause of the step that it woke")
 		require.Equal(t, "n/main", lane)
@@ -116,10 +116,10 @@ func TestCausesAreKnownDuringTheRun(t *testing.T) {
 
 func TestFaultsEndIsAfterTheLastEpisode(t *testing.T) {
 	w := NewWorld(Config{})
-	w.Workload(w.AddNode("a", asleep), "main", func(env core.Env) {
+	w.Workload(w.AddNode("a", idleNode), "main", func(env core.Env) {
 		_ = env.Sleep(env.Context(), time.Minute)
 	})
-	w.AddNode("b", asleep)
+	w.AddNode("b", idleNode)
 	require.Zero(t, w.FaultsEnd())
 	// NoSwarm enables every kind of fault, instead of a random subset.
 	require.NoError(t, w.Inject(Faults{NoSwarm: true, StartAfter: time.Second, Until: 21 * time.Second}))

@@ -12,8 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// pair runs a World of two nodes: "a" has drive as its workload, and "b" runs the program boot.
-func pair(
+// runOnTwoNodes runs a World of two nodes: "a" has drive as its workload, and "b" runs the program boot.
+func runOnTwoNodes(
 	t *testing.T, seed uint64, boot func(core.Env), drive func(w *World, env core.Env, b *Node),
 ) *World {
 	t.Helper()
@@ -47,7 +47,7 @@ func TestNodeThatCrashesItselfStopsThere(t *testing.T) {
 func TestRestartBootsWithANewClockAndANewSeed(t *testing.T) {
 	var booted []core.Instant
 	var draws []uint64
-	pair(t, 1, func(env core.Env) {
+	runOnTwoNodes(t, 1, func(env core.Env) {
 		booted = append(booted, env.Now())
 		draws = append(draws, env.Rand().Uint64())
 		_ = env.Sleep(env.Context(), core.Forever)
@@ -76,9 +76,9 @@ func TestWorkloadEndsWithItsNode(t *testing.T) {
 }
 
 func TestPausedNodeDoesNotRunButItsClockAdvances(t *testing.T) {
-	seeds(t, 20, func(seed uint64) {
+	forEachSeed(t, 20, func(seed uint64) {
 		var ran []core.Instant
-		pair(t, seed, func(env core.Env) {
+		runOnTwoNodes(t, seed, func(env core.Env) {
 			for {
 				_ = env.Sleep(env.Context(), 10*ms)
 				ran = append(ran, env.Now())
@@ -100,7 +100,7 @@ func TestPausedNodeDoesNotRunButItsClockAdvances(t *testing.T) {
 
 func TestCrashOfAPausedNodeAndPauseOfACrashedOne(t *testing.T) {
 	boots := 0
-	pair(t, 1, func(env core.Env) {
+	runOnTwoNodes(t, 1, func(env core.Env) {
 		boots++
 		for {
 			_ = env.Sleep(env.Context(), ms)
@@ -136,7 +136,7 @@ func TestNodeThatPausesItselfStopsWhenItNextWaits(t *testing.T) {
 
 func TestStopCancelsTheContextButTheNodeStaysUp(t *testing.T) {
 	stopped := false
-	pair(t, 1, func(env core.Env) {
+	runOnTwoNodes(t, 1, func(env core.Env) {
 		err := env.Sleep(env.Context(), core.Forever)
 		stopped = true
 		require.ErrorIs(t, err, context.Canceled)
@@ -206,9 +206,9 @@ func TestDefaultScheduleIsFirstComeFirstServed(t *testing.T) {
 
 func TestSeedsFindEveryOrderOfThreeReadyTasks(t *testing.T) {
 	orders := make(map[[3]int]bool)
-	seeds(t, 200, func(seed uint64) {
+	forEachSeed(t, 200, func(seed uint64) {
 		var order []int
-		alone(t, seed, func(_ *World, env core.Env) {
+		runOnOneNode(t, seed, func(_ *World, env core.Env) {
 			for i := range 3 {
 				env.Go("task", func() { order = append(order, i) })
 			}

@@ -27,13 +27,13 @@ func (w *World) Observe(f func(Observation)) { w.observers = append(w.observers,
 func (e *env) note(event core.Event) {
 	w := e.world
 	id := w.emit(e.lane(), trace.Note, w.event, 0, 0)
-	w.scratch = event.AppendText(w.scratch[:0])
-	w.trace.AddBytes(w.scratch)
+	w.textBuffer = event.AppendText(w.textBuffer[:0])
+	w.trace.AddBytes(w.textBuffer)
 	if w.trace.Keeping() { // the trace stores its events, and not only their hash
-		w.trace.Describe(string(w.scratch))
+		w.trace.Describe(string(w.textBuffer))
 	}
-	if w.recordsSites() && len(w.scratch) > 0 {
-		w.sites.add(w.current, string(w.scratch)) // records the task's stack, for the report of a failure
+	if w.recordsSites() && len(w.textBuffer) > 0 {
+		w.callSites.add(w.current, string(w.textBuffer)) // records the task's stack, for the report of a failure
 	}
 	if len(w.observers) == 0 {
 		return
@@ -44,11 +44,11 @@ func (e *env) note(event core.Event) {
 	if t := w.current; t != nil && t.env == e {
 		o.Task = t.name
 	}
-	w.observing++
+	w.callbackDepth++
 	for _, observe := range w.observers {
 		observe(o)
 	}
-	w.observing--
+	w.callbackDepth--
 }
 
 // Exchange is a message that a node passes to Send, or gets from Recv. Its Body must not be retained or modified.
@@ -64,13 +64,13 @@ type Exchange struct {
 // f must not block.
 func (w *World) ObserveMessages(f func(Exchange)) { w.taps = append(w.taps, f) }
 
-// exchange passes a sent or received message to the functions that ObserveMessages has registered.
-func (e *env) exchange(m core.Message, received bool) {
-	e.acts("sends a message")
+// notifyMessageObservers passes a sent or received message to the functions that ObserveMessages has registered.
+func (e *env) notifyMessageObservers(m core.Message, received bool) {
+	e.noteEffect("sends a message")
 	for _, tap := range e.world.taps {
-		e.world.observing++
+		e.world.callbackDepth++
 		tap(Exchange{e.node.name, e.incarnation, e.Now(), received, m})
-		e.world.observing--
+		e.world.callbackDepth--
 	}
 }
 
@@ -87,7 +87,7 @@ func (w *World) Every(steps uint64, f func()) {
 	s := &scan{every: steps, next: w.step + steps, check: f}
 	w.scans = append(w.scans, s)
 	w.nextScan = min(w.nextScan, s.next)
-	w.nextCheck = min(w.nextScan, w.instantEnd)
+	w.nextCheck = min(w.nextScan, w.clockDueStep)
 }
 
 func (w *World) scan() {
@@ -102,7 +102,7 @@ func (w *World) scan() {
 		}
 		w.nextScan = min(w.nextScan, s.next)
 	}
-	w.nextCheck = min(w.nextScan, w.instantEnd)
+	w.nextCheck = min(w.nextScan, w.clockDueStep)
 }
 
 // finalScan runs every scan once more, at the end of the run.
@@ -121,7 +121,7 @@ func (w *World) finalScan() {
 func (w *World) After(d time.Duration, name string, f func()) {
 	w.addPlan(plan{name: name})
 	w.MaybeAfter(d, name, func() {
-		w.planDone[plan{name: name}] = true
+		w.finishedWorkloads[plan{name: name}] = true
 		f()
 	})
 }

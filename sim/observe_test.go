@@ -11,20 +11,20 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// fact is an Event that is its own text.
-type fact string
+// textEvent is an Event that is its own text.
+type textEvent string
 
-func (f fact) AppendText(b []byte) []byte { return append(b, f...) }
+func (f textEvent) AppendText(b []byte) []byte { return append(b, f...) }
 
 func TestObserverSeesAFactInItsStep(t *testing.T) {
 	var seen []Observation
-	w := alone(t, 1, func(w *World, env core.Env) {
+	w := runOnOneNode(t, 1, func(w *World, env core.Env) {
 		w.Observe(func(o Observation) {
 			require.Equal(t, w.Step(), o.Step)
 			seen = append(seen, o)
 		})
 		_ = env.Sleep(env.Context(), 7*ms)
-		env.Note(fact("seen"))
+		env.Note(textEvent("seen"))
 		require.Len(t, seen, 1)
 	})
 	o := seen[0]
@@ -32,7 +32,7 @@ func TestObserverSeesAFactInItsStep(t *testing.T) {
 	require.Equal(t, "n", o.Node)
 	require.Equal(t, "main", o.Task)
 	require.Equal(t, 0, o.Incarnation)
-	require.Equal(t, fact("seen"), o.Event)
+	require.Equal(t, textEvent("seen"), o.Event)
 	e := w.Trace()[find(t, w, trace.Note)]
 	require.Equal(t, o.ID, e.ID)
 	require.Equal(t, "seen", e.Text)
@@ -53,7 +53,7 @@ func find(t *testing.T, w *World, kind trace.Kind) int {
 func TestPeriodicCallbackRunsBetweenTasksAndAtTheEnd(t *testing.T) {
 	scans := 0
 	var last uint64
-	w := alone(t, 1, func(w *World, env core.Env) {
+	w := runOnOneNode(t, 1, func(w *World, env core.Env) {
 		w.Every(10, func() { // called once in 10 steps
 			require.Nil(t, w.current)
 			scans++
@@ -69,7 +69,7 @@ func TestPeriodicCallbackRunsBetweenTasksAndAtTheEnd(t *testing.T) {
 
 func TestAfterRunsAtItsTime(t *testing.T) {
 	var at []time.Duration
-	alone(t, 1, func(w *World, env core.Env) {
+	runOnOneNode(t, 1, func(w *World, env core.Env) {
 		w.After(time.Second, "later", func() { at = append(at, w.Now()) })
 		w.After(ms, "soon", func() { at = append(at, w.Now()) })
 		_ = env.Sleep(env.Context(), time.Minute)
@@ -82,7 +82,7 @@ func TestLogLinesAreTracedWithTheirTaskAndTime(t *testing.T) {
 		_ = env.Sleep(env.Context(), 5*ms)
 		env.Log().With("job", "j1").WithGroup("g").Warn("late", "by", 3*ms)
 	}
-	w := alone(t, 1, body)
+	w := runOnOneNode(t, 1, body)
 	e := w.Trace()[find(t, w, trace.Log)]
 	require.Equal(t, "n/main", e.Lane)
 	require.Equal(t, 5*ms, e.At)
@@ -97,15 +97,15 @@ func TestLogLinesAreTracedWithTheirTaskAndTime(t *testing.T) {
 }
 
 func TestStepIsCausedByWhatWokeTheTask(t *testing.T) {
-	w := alone(t, 3, func(_ *World, env core.Env) {
+	w := runOnOneNode(t, 3, func(_ *World, env core.Env) {
 		signal := env.NewSignal()
 		env.Go("ringer", func() {
 			_ = env.Sleep(env.Context(), ms)
-			env.Note(fact("ring"))
+			env.Note(textEvent("ring"))
 			signal.Notify()
 		})
 		_ = signal.Wait(env.Context(), core.Forever)
-		env.Note(fact("rung"))
+		env.Note(textEvent("rung"))
 	})
 	events := w.Trace()
 	byID := func(id uint64) trace.Event { return events[id-1] }

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/goroutines"
 )
 
-// callerOutside returns the file:line of the innermost caller that is code under test, or "".
-func callerOutside() string {
+// callerUnderTest returns the file:line of the innermost caller that is code under test, or "".
+func callerUnderTest() string {
 	pcs := make([]uintptr, 64)
 	if lines := frames.UnderTest(pcs[:runtime.Callers(2, pcs)], 1); len(lines) > 0 {
 		return lines[0].String()

@@ -50,7 +50,7 @@ func (w *World) checkProgress() {
 	if w.now-p.at <= w.patience.virtual/2 {
 		p.arrivals = w.arrivals
 	}
-	if w.limited || !w.patience.isOver(w.now-p.idleAt, w.step-p.idleStep) {
+	if w.hasTimeLimit || !w.patience.isOver(w.now-p.idleAt, w.step-p.idleStep) {
 		return
 	}
 	if w.schedule.hasEarlier(p.arrivals, w.config.Limit) {

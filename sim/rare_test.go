@@ -27,7 +27,7 @@ func queryRarePoints(t *testing.T, config Config, points ...string) (*World, [][
 		answers = append(answers, mine)
 	}
 	for _, name := range []string{"n1", "n2"} {
-		n := w.AddNode(name, asleep)
+		n := w.AddNode(name, idleNode)
 		w.Workload(n, "ask", query)
 		w.Workload(n, "ask again", query)
 	}

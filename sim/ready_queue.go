@@ -20,9 +20,9 @@ func newReadyQueue(chooser choice.Chooser) readyQueue {
 	return l
 }
 
-// pick resumes the task that the Picker picks, and reports whether it did. It resumes nothing while the schedule has
-// items for this instant: these are ready tasks that have yet to join the queue, or callbacks.
-func (w *World) pick() bool {
+// runPickedTask resumes the task that the Picker picks, and reports whether it did. It resumes nothing while the
+// schedule has items for this instant: these are ready tasks that have yet to join the queue, or callbacks.
+func (w *World) runPickedTask() bool {
 	l := &w.readyQueue
 	if len(l.ready) == 0 {
 		return false
@@ -49,7 +49,7 @@ func (w *World) pick() bool {
 // add adds a ready task to the queue, in order of arrival: a timer got its arrival number when it was set.
 func (l *readyQueue) add(it item) {
 	t := it.ticket.task
-	l.ready = append(l.ready, choice.Ready{Stream: &t.picks, N: t.picks.Draws() - 1, Arrival: it.arrival()})
+	l.ready = append(l.ready, choice.Ready{Stream: &t.rankStream, N: t.rankStream.Draws() - 1, Arrival: it.arrival()})
 	l.tickets = append(l.tickets, it.ticket)
 	if l.ranker != nil {
 		l.ranks = append(l.ranks, 0)

@@ -64,9 +64,9 @@ func TestWhatAPickerDidReplaysByRanks(t *testing.T) {
 	for name, chooser := range pickers {
 		for _, stalls := range []StallWeights{{}, Quiet()} {
 			// need.Of picks 20 seeds for a quick test, and 100 for a longer one.
-			seeds(t, need.Of[uint64](20, 100), func(seed uint64) {
+			forEachSeed(t, need.Of[uint64](20, 100), func(seed uint64) {
 				recordAndReplay(t, chooser(seed), func(c choice.Chooser) *World {
-					w := everything(Config{Chooser: c, Stalls: stalls}, func(core.Env) {})
+					w := allFeaturesWorld(Config{Chooser: c, Stalls: stalls}, func(core.Env) {})
 					require.Nil(t, w.Failure(), "%s, seed %d", name, seed)
 					return w
 				})

@@ -14,7 +14,7 @@ func TestNoFaultOutlastsEndFaults(t *testing.T) {
 	begun := 0
 	for seed := range uint64(40) {
 		w := NewWorld(Config{Chooser: choice.NewSeeded(seed)})
-		server, client := w.AddNode("server", asleep), w.AddNode("client", nil)
+		server, client := w.AddNode("server", idleNode), w.AddNode("client", nil)
 		// NoSwarm enables all of these kinds in each run, instead of a random subset.
 		require.NoError(t, w.Inject(Faults{
 			Kinds: []FaultKind{FaultCrash, FaultPause, FaultPartition, FaultHold, FaultSlowLink}, NoSwarm: true,
@@ -25,7 +25,7 @@ func TestNoFaultOutlastsEndFaults(t *testing.T) {
 		w.Workload(client, "first", func(env core.Env) { _ = env.Sleep(env.Context(), 30*time.Second) })
 		healthy := 0
 		w.AfterWorkload(func() {
-			begun += len(w.net.nemeses[0].begun)
+			begun += len(w.net.nemeses[0].begunEpisodes)
 			w.EndFaults()
 			w.Workload(client, "second", func(env core.Env) {
 				for range 60 {

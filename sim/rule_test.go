@@ -9,10 +9,10 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// In the tests of this file, fixedNet returns a World whose network makes no random choices of its own. overLink sends
-// the message "first" from node a to node b, and then calls its function.
+// In the tests of this file, worldWithNet returns a World whose network makes no random choices of its own. overLink
+// sends the message "first" from node a to node b, and then calls its function.
 func TestFirstRuleThatDecidesWins(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	w.AddRule("no opinion", func(Packet) Verdict { return NextRule() })
 	pass := w.AddRule("pass critical", func(p Packet) Verdict {
 		if p.Class == core.Critical {
@@ -30,10 +30,10 @@ func TestFirstRuleThatDecidesWins(t *testing.T) {
 	})
 	received := overLink(t, w, "udp", func(env core.Env, e core.Endpoint) {
 		require.NoError(t, e.Send(env.Context(), "b:7000", core.Message{Body: []byte("critical")}))
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("dropped")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("dropped")))
 		drop.Remove()
 		drop.Remove() // does nothing
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("passed")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("passed")))
 	})
 	require.Equal(t, []string{"critical", "passed", "first"}, texts(received))
 	require.Equal(t, 6*time.Millisecond, received[2].at)
@@ -43,7 +43,7 @@ func TestFirstRuleThatDecidesWins(t *testing.T) {
 }
 
 func TestDroppedPacketBreaksItsConnectionButEarlierPacketsArrive(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	w.AddRule("drop it", func(p Packet) Verdict {
 		if string(p.Body) == "it" {
 			return DropPacket()
@@ -51,17 +51,17 @@ func TestDroppedPacketBreaksItsConnectionButEarlierPacketsArrive(t *testing.T) {
 		return NextRule()
 	})
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("before")))
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("it")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("before")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("it")))
 		before := w.Now()
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("after")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("after")))
 		require.Equal(t, 2*time.Millisecond, w.Now()-before) // a new connection
 	})
 	require.Equal(t, []string{"first", "before", "after"}, texts(received))
 }
 
 func TestDelayedPacketIsNotOvertakenWithinItsClass(t *testing.T) {
-	w := fixedNet(1, fixedLatency())
+	w := worldWithNet(1, fixedLatency())
 	w.AddRule("delay", func(p Packet) Verdict {
 		if string(p.Body) == "slow" {
 			return DeliverAfter(time.Second)
@@ -69,8 +69,8 @@ func TestDelayedPacketIsNotOvertakenWithinItsClass(t *testing.T) {
 		return NextRule()
 	})
 	received := overLink(t, w, "tcp", func(env core.Env, e core.Endpoint) {
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("slow")))
-		require.NoError(t, e.Send(env.Context(), "b:7000", normal("next")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("slow")))
+		require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("next")))
 		low := core.Message{Class: core.Low, Body: []byte("low")}
 		require.NoError(t, e.Send(env.Context(), "b:7000", low))
 	})
@@ -79,9 +79,9 @@ func TestDelayedPacketIsNotOvertakenWithinItsClass(t *testing.T) {
 
 func TestARuleMayCrashTheSenderWhichThenDoesNothingMore(t *testing.T) {
 	for _, kind := range []string{"tcp", "udp"} {
-		w := fixedNet(1, fixedLatency())
+		w := worldWithNet(1, fixedLatency())
 		continued := false
-		a := w.AddNode("a", asleep)
+		a := w.AddNode("a", idleNode)
 		w.AddNode("b", func(env core.Env) { listen(t, env, kind, ":7000") })
 		w.AddRule("crash", func(Packet) Verdict {
 			a.Crash()
@@ -89,7 +89,7 @@ func TestARuleMayCrashTheSenderWhichThenDoesNothingMore(t *testing.T) {
 		})
 		w.Workload(a, "send", func(env core.Env) {
 			nap(t, env, time.Millisecond)
-			_ = listen(t, env, kind, ":0").Send(env.Context(), "b:7000", normal("last"))
+			_ = listen(t, env, kind, ":0").Send(env.Context(), "b:7000", normalMessage("last"))
 			continued = true
 		})
 		mustRun(t, w)

@@ -172,8 +172,9 @@ func (s *schedule) hasEarlier(arrival uint64, limit time.Duration) bool {
 	})
 }
 
-// hasten replaces the due time of each item by the result of dueNow, in the order in which the items were scheduled.
-func (s *schedule) hasten(dueNow func(t *ticket, due time.Duration) time.Duration) {
+// reschedule replaces the due time of each item by the result of dueNow, in the order in which the items were
+// scheduled.
+func (s *schedule) reschedule(dueNow func(t *ticket, due time.Duration) time.Duration) {
 	items := s.live()
 	slices.SortFunc(items, func(a, b item) int { return cmp.Compare(a.arrival(), b.arrival()) })
 	for i := range items {

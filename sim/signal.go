@@ -49,7 +49,7 @@ func (s *signal) NotifyUnordered() {
 		defer detector.Hide().Restore()
 	}
 	s.env.checkAlive()
-	s.env.acts("notifies a task")
+	s.env.noteEffect("notifies a task")
 	s.env.spurious = spuriousWakeUp{} // A notified loop has real work, also if a World callback notifies it.
 	s.notifier.notify(s.env.world, s.env.world.event)
 }

@@ -140,7 +140,7 @@ func (n *injector) draw(s *callSite, faults int) int {
 	}
 	// The task draws one rank for each of its steps, so the number of draws is its age. OneIn is the inverse
 	// probability of a fault at the first visit of a site.
-	odds := s.oddsAgainst(n.OneIn, n.world.current.picks.Draws() < youngSteps)
+	odds := s.oddsAgainst(n.OneIn, n.world.current.rankStream.Draws() < youngSteps)
 	n.weights = append(n.weights[:0], uint32(min(faults*odds, 1<<30)))
 	for range faults {
 		n.weights = append(n.weights, 1)
@@ -159,14 +159,14 @@ func (n *injector) record(s *callSite, answer int, text string) {
 	if w.Keeping() { // whether the trace is kept
 		w.describeChoice(s.stream, answer, w.now, t.lane.Name(), text)
 	}
-	if w.sites != nil && s.operation != continues {
-		w.sites.add(t, text)
-		w.sites.all[len(w.sites.all)-1].Stack = s.Stack
+	if w.callSites != nil && s.operation != continues {
+		w.callSites.add(t, text)
+		w.callSites.all[len(w.callSites.all)-1].Stack = s.Stack
 	}
 	if n.Injected != nil {
-		w.observing++
+		w.callbackDepth++
 		n.Injected(t.env.node.name)
-		w.observing--
+		w.callbackDepth--
 	}
 }
 
@@ -191,8 +191,8 @@ const (
 	resetBeforeArrival
 )
 
-// refuseSend returns the fault of the running task's Send.
-func (n *injector) refuseSend() sendFault {
+// drawSendFault returns the fault of the running task's Send.
+func (n *injector) drawSendFault() sendFault {
 	s := n.visit(sends)
 	if s == nil {
 		return noSendFault
@@ -267,8 +267,8 @@ func (n *injector) mayDelayAt(s *callSite) {
 	n.record(s, answer, text)
 	w.after(n.MaxDelay, 0, release)
 	node.delays = append(node.delays, since)
-	if w.sites != nil {
-		w.sites.nextStack = s.Stack
+	if w.callSites != nil {
+		w.callSites.nextStack = s.Stack
 	}
 	for !isOver { // The end of a context from an earlier wait can wake the task too soon, so park again.
 		t.park(waitSleep, "", core.Forever, w.event)

@@ -10,14 +10,14 @@ import (
 
 // Sites returns where tasks have waited and acted, in order. Only a run that keeps all events records them.
 func (w *World) Sites() []trace.Site {
-	if w.sites == nil {
+	if w.callSites == nil {
 		return nil
 	}
-	return slices.Clone(w.sites.all)
+	return slices.Clone(w.callSites.all)
 }
 
 // recordsSites reports whether a task is running whose actions are recorded.
-func (w *World) recordsSites() bool { return w.sites != nil && w.current != nil }
+func (w *World) recordsSites() bool { return w.callSites != nil && w.current != nil }
 
 // siteFrames bounds the stack of a site, a place where a task waits or acts. Up to half of the frames belong to the
 // World and to package rpc.
@@ -45,7 +45,7 @@ type taskName struct {
 // DeclareTask says that the calling line provides the code of the tasks with this name. Package rpc calls it when a
 // handler is registered. A report shows the start of such a task at the handler, not at the receiving loop.
 func (e *env) DeclareTask(name string) {
-	if s := e.world.sites; s != nil {
+	if s := e.world.callSites; s != nil {
 		pcs := make([]uintptr, siteFrames)
 		s.declared[taskName{e, name}] = pcs[:runtime.Callers(2, pcs)]
 	}

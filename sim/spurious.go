@@ -55,12 +55,13 @@ func (t *task) mayWakeLoop() {
 // isBusy reports whether a task is in the middle of its work, and so may have changed state without having notified the
 // loop yet.
 func (t *task) isBusy() bool {
-	return t.woken || t.due <= t.env.world.now || t.verb == waitLock || t.verb == waitSend || t.verb == waitDisk
+	return t.woken || t.due <= t.env.world.now || t.waitKind == waitLock || t.waitKind == waitSend || t.waitKind == waitDisk
 }
 
-// acts is called when the running task has an effect, such as sending a message. It fails the run if the task has that
-// effect only because it was woken spuriously. Work that the task's timer was about to trigger anyway does not count.
-func (e *env) acts(effect string) {
+// noteEffect is called when the running task has an effect, such as sending a message. It fails the run if the task has
+// that effect only because it was woken spuriously. Work that the task's timer was about to trigger anyway does not
+// count.
+func (e *env) noteEffect(effect string) {
 	if s, w := e.spurious, e.world; s.task != nil && s.task == w.current && e.Now().Add(timerTolerance) < s.until {
 		w.Fail(keyLostWakeUp, fmt.Sprintf("sim: %s slept although it had work: woken for no reason after a step of "+
 			"%s, it %s, at %s", s.task.lane.Name(), s.after, effect, describeCalls(callers())))
@@ -72,7 +73,7 @@ func (l *loopState) waits(t *task, d time.Duration) {
 	e := t.env
 	if e.spurious.task == t {
 		if e.Now().Add(d).Add(timerTolerance) < l.until {
-			e.acts("sets an earlier timer")
+			e.noteEffect("sets an earlier timer")
 		}
 		e.spurious = spuriousWakeUp{}
 	}

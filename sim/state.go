@@ -90,13 +90,13 @@ func (t *task) state(due map[*ticket]time.Duration) string {
 func (n *network) state(b *strings.Builder, due map[*ticket]time.Duration) {
 	inTransit := make(map[*link][]*packet)
 	for _, endpoint := range n.addresses.inOrder {
-		for _, side := range endpoint.inOrder {
+		for _, side := range endpoint.allConns {
 			for p := side.oldest; p != nil; p = p.later {
 				inTransit[side.link] = append(inTransit[side.link], p)
 			}
 		}
 	}
-	for _, l := range n.inOrder {
+	for _, l := range n.orderedLinks {
 		datagrams := 0
 		for class := range core.ClassCount {
 			datagrams += l.datagrams[class]

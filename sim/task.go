@@ -16,26 +16,26 @@ import (
 // task is one task of one incarnation of a node. The fields that every step uses come first: with thousands
 // of tasks the cost of a step is the memory that it has to load.
 type task struct {
-	ticket ticket                  // the task's handle in the World's schedule
-	resume func() (struct{}, bool) // resumes the task's coroutine; nil until the first step
-	swap   func(struct{}) bool     // returns to the World; false if the task is stopped instead of resumed
-	env    *env
+	ticket       ticket                  // the task's handle in the World's schedule
+	resume       func() (struct{}, bool) // resumes the task's coroutine; nil until the first step
+	yieldToWorld func(struct{}) bool     // returns to the World; false if the task is stopped instead of resumed
+	env          *env
 
 	goroutine uintptr // identifies the coroutine's goroutine, so that checkCaller can reject calls from others
 
-	woken    bool          // scheduled by what it waited for, not by its own timer
-	held     bool          // ready, while its node is paused
-	ended    bool          // the task has finished
-	workload bool          // started by World.Workload: the run ends when all such tasks have ended
-	parked   bool          // the task waits under ctx, whose end wakes it
-	verb     waitVerb      // what it waits for, when it is parked
-	due      time.Duration // when its own timer is due, without a stall; core.Forever if it has none
-	parkedAt time.Duration
-	what     string        // where the task waits, for messages
-	ctx      *simContext   // the context under which the task waits, or last waited
-	picks    choice.Stream // the choices of the task's rank among the ready tasks
-	lane     trace.Lane    // the name under which the trace shows the task
-	stalls   choice.Stream // the choices of the task's delays
+	woken      bool          // scheduled by what it waited for, not by its own timer
+	held       bool          // ready, while its node is paused
+	ended      bool          // the task has finished
+	workload   bool          // started by World.Workload: the run ends when all such tasks have ended
+	parked     bool          // the task waits under ctx, whose end wakes it
+	waitKind   waitVerb      // what it waits for, when it is parked
+	due        time.Duration // when its own timer is due, without a stall; core.Forever if it has none
+	parkedAt   time.Duration
+	what       string        // where the task waits, for messages
+	ctx        *simContext   // the context under which the task waits, or last waited
+	rankStream choice.Stream // the choices of the task's rank among the ready tasks
+	lane       trace.Lane    // the name under which the trace shows the task
+	stalls     choice.Stream // the choices of the task's delays
 
 	ctxIndex  int             // the task's index in ctx.waiters
 	done      <-chan struct{} // the Done channel of the wait's context, if the World has to poll it
@@ -70,8 +70,8 @@ func (t *task) waitsFor() string {
 	if t.held {
 		return "is ready, on a paused node"
 	}
-	text := waitVerbs[t.verb]
-	if t.verb == waitLock && t.lock != nil && t.lock.owner != nil {
+	text := waitVerbs[t.waitKind]
+	if t.waitKind == waitLock && t.lock != nil && t.lock.owner != nil {
 		return text + " that " + t.lock.owner.lane.Name() + " holds"
 	}
 	if t.what != "" {
@@ -95,15 +95,15 @@ func (e *env) start(name string, parent *task, f func()) *task {
 	}
 	t := &task{
 		env: e, name: name, f: f, lane: trace.NewLane(lane), index: len(e.tasks),
-		picks: choice.MakeStream(choice.Pick, label), stalls: choice.MakeStream(choice.Stall, label),
+		rankStream: choice.MakeStream(choice.Pick, label), stalls: choice.MakeStream(choice.Stall, label),
 	}
 	t.ticket.task = t
 	e.tasks = append(e.tasks, t)
 	if w.races != nil {
 		w.races.noteStart(t, parent)
 	}
-	if w.sites != nil {
-		w.sites.start(t)
+	if w.callSites != nil {
+		w.callSites.start(t)
 	}
 	w.wake(t, w.emit(&t.lane, trace.Start, w.event, 0, 0))
 	return t
@@ -128,10 +128,10 @@ func (t *task) run() {
 	defer func() {
 		w := t.env.world
 		p := recover()
-		w.heartbeat.check()
+		w.heartbeat.exitIfAborted()
 		t.finish()
 		if returned && t.workload {
-			w.planDone[plan{t.env.node, t.name}] = true
+			w.finishedWorkloads[plan{t.env.node, t.name}] = true
 		}
 		switch {
 		case returned || t.env.dead:
@@ -144,7 +144,7 @@ func (t *task) run() {
 	}()
 	t.call()
 	if t.env.rules != nil && !t.env.dead {
-		t.env.world.heartbeat.check()
+		t.env.world.heartbeat.exitIfAborted()
 		t.finish()
 		t.checkRules()
 	}
@@ -187,7 +187,7 @@ func (t *task) finish() {
 	if t.workload {
 		e.world.touchWorkloadEnd()
 		e.world.noteProgress()
-		e.world.urgent = true
+		e.world.needsAttention = true
 	}
 }
 

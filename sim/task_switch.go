@@ -27,7 +27,7 @@ func (w *World) resume(t *task) {
 // this saves a fifth of a step's time. It must be called between a pop of w.schedule and the next push.
 func (w *World) prefetch() {
 	if t := w.schedule.secondTask(); t != nil {
-		w.fetched = uint64(t.due) + t.stalls.Draws()
+		w.prefetchSink = uint64(t.due) + t.stalls.Draws()
 	}
 }
 
@@ -39,12 +39,12 @@ func (t *task) begin() {
 		t.env.node.delayed += w.now - t.due
 	}
 	t.woken = false
-	t.verb = waitNone
+	t.waitKind = waitNone
 	if w.codeStacks != nil {
 		w.codeStacks.setCurrent(&t.ticket) // the ticket is the task's handle in the World's schedule
 	}
-	if w.sites != nil {
-		w.sites.resume(t)
+	if w.callSites != nil {
+		w.callSites.resume(t)
 	}
 	w.emitCause(&t.lane, trace.Step, t.ticket.cause, 0, 0) // a lane is the task's name in the trace
 }
@@ -63,12 +63,12 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 	}
 	t.ticket.cause, t.due = cause, due
 	if t.env.rules != nil { // the node has declared invariants or obligations
-		t.verb = verb
+		t.waitKind = verb
 		t.checkRules()
 	}
 	w.codeStacks.record(&t.ticket)
-	if w.sites != nil {
-		w.sites.park(t)
+	if w.callSites != nil {
+		w.callSites.park(t)
 	}
 	if due != core.Forever {
 		stall, rank := w.drawReady(t)
@@ -79,11 +79,11 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 		t.ticket.pending = true
 		w.schedule.push(it)
 	}
-	t.verb, t.what, t.parkedAt = verb, what, w.now
+	t.waitKind, t.what, t.parkedAt = verb, what, w.now
 	if t.workload {
-		w.boundAt = min(w.boundAt, addTime(w.now, w.config.WorkloadBound))
+		w.nextBoundCheck = min(w.nextBoundCheck, addTime(w.now, w.config.WorkloadBound))
 	}
-	if !t.swap(struct{}{}) {
+	if !t.yieldToWorld(struct{}{}) {
 		t.exit() // the World is closed
 	}
 }
@@ -91,7 +91,7 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 // continueNow continues the task without a switch, if it would be resumed next anyway, and reports whether it did.
 func (t *task) continueNow(due time.Duration) bool {
 	w := t.env.world
-	if w.urgent || w.step >= w.nextCheck || due > w.boundAt || due > w.config.Limit || t.env.node.paused {
+	if w.needsAttention || w.step >= w.nextCheck || due > w.nextBoundCheck || due > w.config.Limit || t.env.node.paused {
 		return false
 	}
 	w.heartbeat.beat()
@@ -123,9 +123,9 @@ func (w *World) wake(t *task, cause uint64) {
 // that are ready at the same time. The lowest rank runs first.
 func (w *World) drawReady(t *task) (stall time.Duration, rank uint16) {
 	if w.readyQueue.picker == nil {
-		rank = uint16(t.picks.Ask(w.chooser, ranks, nil))
+		rank = uint16(t.rankStream.Ask(w.chooser, ranks, nil))
 	} else {
-		t.picks.Skip()
+		t.rankStream.Skip()
 	}
 	if weights := t.env.node.stalls; weights != nil {
 		stall = stallLengths[t.stalls.Ask(w.chooser, len(weights), weights[:])]

@@ -34,7 +34,7 @@ func (w *World) Unchecked() Unchecked {
 	u := w.unchecked
 	for _, p := range w.plans {
 		switch {
-		case w.planDone[p]:
+		case w.finishedWorkloads[p]:
 		case p.node == nil:
 			u.Unreached = append(u.Unreached, `the callback "`+p.name+`" of World.After`)
 		default:
@@ -42,7 +42,7 @@ func (w *World) Unchecked() Unchecked {
 		}
 	}
 	if slices.ContainsFunc(w.net.nemeses, func(n *nemesis) bool {
-		return len(n.begun) == 0 && len(n.noTarget) < len(n.faults.Kinds)
+		return len(n.begunEpisodes) == 0 && len(n.kindsWithoutTarget) < len(n.faults.Kinds)
 	}) {
 		u.Unreached = append(u.Unreached, eventtext.UnreachedFaults)
 	}
@@ -56,11 +56,11 @@ type plan struct {
 }
 
 func (w *World) addPlan(p plan) {
-	if w.planDone == nil {
-		w.planDone = make(map[plan]bool)
+	if w.finishedWorkloads == nil {
+		w.finishedWorkloads = make(map[plan]bool)
 	}
-	if _, known := w.planDone[p]; !known {
-		w.plans, w.planDone[p] = append(w.plans, p), false
+	if _, known := w.finishedWorkloads[p]; !known {
+		w.plans, w.finishedWorkloads[p] = append(w.plans, p), false
 	}
 }
 

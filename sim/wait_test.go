@@ -15,7 +15,7 @@ import (
 // Several notifications without a waiter wake only one later Wait. The helper alone runs a function as the only
 // workload of a World with one node.
 func TestNotificationIsRememberedOnce(t *testing.T) {
-	alone(t, 1, func(_ *World, env core.Env) {
+	runOnOneNode(t, 1, func(_ *World, env core.Env) {
 		signal := env.NewSignal()
 		signal.Notify()
 		signal.Notify()
@@ -26,7 +26,7 @@ func TestNotificationIsRememberedOnce(t *testing.T) {
 }
 
 func TestAPendingNotificationTakesPrecedenceInWait(t *testing.T) {
-	alone(t, 1, func(_ *World, env core.Env) {
+	runOnOneNode(t, 1, func(_ *World, env core.Env) {
 		ctx, cancel := env.WithCancel(env.Context())
 		cancel()
 		signal := env.NewSignal()
@@ -38,8 +38,8 @@ func TestAPendingNotificationTakesPrecedenceInWait(t *testing.T) {
 
 func TestNotifyThatCoincidesWithTimeoutIsNotLost(t *testing.T) {
 	first := map[bool]int{}
-	seeds(t, 100, func(seed uint64) {
-		alone(t, seed, func(_ *World, env core.Env) {
+	forEachSeed(t, 100, func(seed uint64) {
+		runOnOneNode(t, seed, func(_ *World, env core.Env) {
 			signal, notified := env.NewSignal(), false
 			env.Go("ringer", func() {
 				_ = env.Sleep(env.Context(), ms)
@@ -59,7 +59,7 @@ func TestNotifyThatCoincidesWithTimeoutIsNotLost(t *testing.T) {
 }
 
 func TestSecondWaiterPanics(t *testing.T) {
-	failure := failing(t, Config{}, func(_ *World, env core.Env) {
+	failure := runUntilFailure(t, Config{}, func(_ *World, env core.Env) {
 		signal := env.NewSignal()
 		wait := func() { _ = signal.Wait(env.Context(), core.Forever) }
 		env.Go("one", wait)
@@ -71,9 +71,9 @@ func TestSecondWaiterPanics(t *testing.T) {
 }
 
 func TestCancelWakesAtOnce(t *testing.T) {
-	alone(t, 1, func(w *World, env core.Env) {
+	runOnOneNode(t, 1, func(w *World, env core.Env) {
 		ctx, cancel := env.WithCancel(env.Context())
-		child := context.WithValue(ctx, fact("key"), "value")
+		child := context.WithValue(ctx, textEvent("key"), "value")
 		grandchild, stop := env.WithCancel(child)
 		defer stop()
 		var ended []time.Duration
@@ -86,7 +86,7 @@ func TestCancelWakesAtOnce(t *testing.T) {
 		_ = env.Sleep(env.Context(), ms)
 		cancel()
 		require.ErrorIs(t, grandchild.Err(), context.Canceled)
-		require.Equal(t, "value", grandchild.Value(fact("key")))
+		require.Equal(t, "value", grandchild.Value(textEvent("key")))
 		_ = env.Sleep(env.Context(), ms)
 		require.Equal(t, []time.Duration{ms, ms, ms}, ended)
 		require.ErrorIs(t, env.Sleep(ctx, time.Hour), context.Canceled)
@@ -95,7 +95,7 @@ func TestCancelWakesAtOnce(t *testing.T) {
 }
 
 func TestTimeoutEndsContextsBelowIt(t *testing.T) {
-	alone(t, 1, func(w *World, env core.Env) {
+	runOnOneNode(t, 1, func(w *World, env core.Env) {
 		outer, cancelOuter := env.WithTimeout(env.Context(), time.Second)
 		defer cancelOuter()
 		inner, cancel := env.WithTimeout(outer, time.Minute)
@@ -114,7 +114,7 @@ func TestTimeoutEndsContextsBelowIt(t *testing.T) {
 }
 
 func TestCancelledTimeoutDoesNotFire(t *testing.T) {
-	w := alone(t, 1, func(w *World, env core.Env) {
+	w := runOnOneNode(t, 1, func(w *World, env core.Env) {
 		for range 1000 {
 			_, cancel := env.WithTimeout(env.Context(), time.Hour)
 			cancel()
@@ -127,10 +127,10 @@ func TestCancelledTimeoutDoesNotFire(t *testing.T) {
 
 // The children are contexts that the standard package context derives from a simulated context.
 func TestStandardChildrenEndSynchronouslyWithoutGoroutine(t *testing.T) {
-	alone(t, 1, func(_ *World, env core.Env) {
+	runOnOneNode(t, 1, func(_ *World, env core.Env) {
 		before := runtime.NumGoroutine()
 		parent, cancel := env.WithCancel(env.Context())
-		standard, stop := context.WithCancel(context.WithValue(parent, fact("key"), 1))
+		standard, stop := context.WithCancel(context.WithValue(parent, textEvent("key"), 1))
 		defer stop()
 		ours, stopOurs := env.WithCancel(standard)
 		defer stopOurs()
@@ -148,7 +148,7 @@ func TestStandardChildrenEndSynchronouslyWithoutGoroutine(t *testing.T) {
 // cancelled, so it polls the context, but only while a task waits under it.
 func TestForeignContextIsPolledAndOnlyWhileItIsWaitedFor(t *testing.T) {
 	errStop := errors.New("stop")
-	alone(t, 1, func(w *World, env core.Env) {
+	runOnOneNode(t, 1, func(w *World, env core.Env) {
 		foreign, cancel := context.WithCancelCause(env.Context())
 		below, stop := env.WithCancel(foreign)
 		defer stop()
@@ -169,7 +169,7 @@ func TestForeignContextIsPolledAndOnlyWhileItIsWaitedFor(t *testing.T) {
 }
 
 func TestTaskIsPolledOnceHoweverOftenItWaits(t *testing.T) {
-	alone(t, 1, func(w *World, env core.Env) {
+	runOnOneNode(t, 1, func(w *World, env core.Env) {
 		foreign, cancel := context.WithCancel(env.Context())
 		defer cancel()
 		for range 100 {
@@ -181,8 +181,8 @@ func TestTaskIsPolledOnceHoweverOftenItWaits(t *testing.T) {
 
 func TestLockIsExclusiveAndPassedOn(t *testing.T) {
 	winners := map[int]bool{}
-	seeds(t, 50, func(seed uint64) {
-		alone(t, seed, func(_ *World, env core.Env) {
+	forEachSeed(t, 50, func(seed uint64) {
+		runOnOneNode(t, seed, func(_ *World, env core.Env) {
 			lock, inside, ended := env.NewLocker(), 0, 0
 			var order []int
 			for i := range 4 {
@@ -206,15 +206,15 @@ func TestLockIsExclusiveAndPassedOn(t *testing.T) {
 }
 
 func TestUnlockOfAnUnlockedLockPanics(t *testing.T) {
-	failure := failing(t, Config{}, func(_ *World, env core.Env) { env.NewLocker().Unlock() })
+	failure := runUntilFailure(t, Config{}, func(_ *World, env core.Env) { env.NewLocker().Unlock() })
 	require.Contains(t, failure.Message, "not locked")
 }
 
 // lostUpdates returns how many of 100 schedules lose an update of a counter that is read, and written back
 // after a call of between. There are none unless between is an interleaving point.
 func lostUpdates(t *testing.T, between func(core.Env)) (lost int) {
-	seeds(t, 100, func(seed uint64) {
-		alone(t, seed, func(_ *World, env core.Env) {
+	forEachSeed(t, 100, func(seed uint64) {
+		runOnOneNode(t, seed, func(_ *World, env core.Env) {
 			counter := 0
 			for range 2 {
 				env.Go("adder", func() {
@@ -254,7 +254,7 @@ func TestInterleavingPointsAreThoseOfTheContract(t *testing.T) {
 		"Wall":   func(env core.Env) { env.Wall() },
 		"Rand":   func(env core.Env) { env.Rand().Uint64() },
 		"Notify": func(env core.Env) { env.NewSignal().Notify() },
-		"Note":   func(env core.Env) { env.Note(fact("x")) },
+		"Note":   func(env core.Env) { env.Note(textEvent("x")) },
 		"Log":    func(env core.Env) { env.Log().Info("x") },
 		"Go":     func(env core.Env) { env.Go("x", func() {}) },
 		"cancel": func(env core.Env) {

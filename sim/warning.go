@@ -19,7 +19,7 @@ func (w *World) warn(text string) {
 // rejectOutsideRun panics if the body of a check runs a World that was not made by check.Run.World. A World with
 // Config.KeepTasks, whose tasks stay for inspection after its run, is exempt.
 func (w *World) rejectOutsideRun() {
-	if !w.unseeded || w.config.KeepTasks {
+	if !w.hasNoChooser || w.config.KeepTasks {
 		return
 	}
 	pcs := make([]uintptr, 64)

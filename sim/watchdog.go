@@ -28,7 +28,7 @@ func (h *heartbeat) beat() {
 	}
 }
 
-func (h *heartbeat) check() {
+func (h *heartbeat) exitIfAborted() {
 	if h.isGivenUp() {
 		runtime.Goexit()
 	}

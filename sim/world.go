@@ -30,26 +30,26 @@ type World struct {
 	resources uint64 // counts the resources that have got a bit; see resourceBit
 	current   *task  // the task that runs, nil between tasks
 
-	looping uintptr         // the goroutine of the event loop; 0 before and after the run
-	abort   chan<- *Failure // see giveUp
-	probe   *probeClock     // nil except in a probe, a run that looks for uses of Go's own timers
+	loopGoroutine uintptr         // the goroutine of the event loop; 0 before and after the run
+	abort         chan<- *Failure // see giveUp
+	probe         *probeClock     // nil except in a probe, a run that looks for uses of Go's own timers
 
-	urgent     bool // something must be done before the next step
-	failure    *Failure
-	instantEnd uint64        // virtual time must have advanced before this step
-	quickCalls int           // the calls of workloadRemains since it last went through all workloads
-	boundAt    time.Duration // no workload task can exceed its bound before this time
-	progress   progress      // when a workload task last made progress
-	patience   patience      // how long a workload may make no progress
-	nextScan   uint64        // no scan (a periodic check of an invariant) is due before this step
-	nextCheck  uint64        // the smaller of nextScan and instantEnd: there is nothing to check before it
-	unseeded   bool          // the Config has no Chooser
-	limited    bool          // the Config has a Limit
-	ran        bool
-	closed     bool
-	returned   atomic.Bool // Run has returned, and the World was not aborted
-	blocked    *Failure    // set if the watchdog has aborted the World; no other field may be read then
-	fetched    uint64      // a sink that keeps the reads of prefetch from being optimized away
+	needsAttention bool // something must be done before the next step
+	failure        *Failure
+	clockDueStep   uint64        // virtual time must have advanced before this step
+	quickCalls     int           // the calls of workloadRemains since it last went through all workloads
+	nextBoundCheck time.Duration // no workload task can exceed its bound before this time
+	progress       progress      // when a workload task last made progress
+	patience       patience      // how long a workload may make no progress
+	nextScan       uint64        // no scan (a periodic check of an invariant) is due before this step
+	nextCheck      uint64        // the smaller of nextScan and clockDueStep: there is nothing to check before it
+	hasNoChooser   bool          // the Config has no Chooser
+	hasTimeLimit   bool          // the Config has a Limit
+	ran            bool
+	closed         bool
+	returned       atomic.Bool // Run has returned, and the World was not aborted
+	blocked        *Failure    // set if the watchdog has aborted the World; no other field may be read then
+	prefetchSink   uint64      // a sink that keeps the reads of prefetch from being optimized away
 
 	wakeUpsBounded *bool // nil until boundsWakeUps is called
 
@@ -65,10 +65,10 @@ type World struct {
 	streams       map[streamKey]*choice.Stream
 	observers     []func(Observation)
 	scans         []*scan
-	scratch       []byte
+	textBuffer    []byte
 	heartbeat     heartbeat        // shows the watchdog that steps still finish
 	codeStacks    *codeStacks      // nil unless Config.Stacks
-	sites         *sites           // lines of code for the report; nil unless all events are kept
+	callSites     *sites           // lines of code for the report; nil unless all events are kept
 	injector      *injector        // injects faults at call sites; nil without InjectAtSites
 	aimers        []*aimer         // one for each kind of fault that is aimed at calls in this run
 	published     []publication    // the calls of core.Publish
@@ -76,12 +76,12 @@ type World struct {
 	rareState     rareState
 	warnings      []string
 	races         *raceWatch // nil without -race, or with Config.IgnoreDataRaces
-	hasFinerSteps bool       // tasks may be preempted at additional points; see finerPoint
-	observing     int        // number of the test's callbacks that run within the current task
+	hasFinerSteps bool       // tasks may be preempted at additional points; see maybeYield
+	callbackDepth int        // number of the test's callbacks that run within the current task
 
-	unchecked Unchecked // the result of Unchecked, except for what is computed from plans
-	plans     []plan    // the started workloads and the callbacks of After: the keys of planDone, in order
-	planDone  map[plan]bool
+	unchecked         Unchecked // the result of Unchecked, except for what is computed from plans
+	plans             []plan    // the started workloads and the callbacks of After: the keys of finishedWorkloads, in order
+	finishedWorkloads map[plan]bool
 }
 
 type streamKey struct {
@@ -98,18 +98,18 @@ func NewWorld(config Config) *World {
 	unseeded, limited := config.Chooser == nil, config.Limit != 0
 	config = config.withDefaults()
 	w := &World{
-		config:     config,
-		chooser:    config.Chooser,
-		readyQueue: newReadyQueue(config.Chooser),
-		trace:      trace.NewRecorder(max(config.Keep, trace.All)),
-		lane:       worldLane,
-		instantEnd: maxStepsAtOnce,
-		boundAt:    core.Forever,
-		nextScan:   1<<64 - 1,
-		nextCheck:  maxStepsAtOnce,
-		unseeded:   unseeded,
-		limited:    limited,
-		patience:   defaultPatience,
+		config:         config,
+		chooser:        config.Chooser,
+		readyQueue:     newReadyQueue(config.Chooser),
+		trace:          trace.NewRecorder(max(config.Keep, trace.All)),
+		lane:           worldLane,
+		clockDueStep:   maxStepsAtOnce,
+		nextBoundCheck: core.Forever,
+		nextScan:       1<<64 - 1,
+		nextCheck:      maxStepsAtOnce,
+		hasNoChooser:   unseeded,
+		hasTimeLimit:   limited,
+		patience:       defaultPatience,
 	}
 	w.spare = config.Spare
 	if w.spare == nil {
@@ -120,7 +120,7 @@ func NewWorld(config Config) *World {
 		w.codeStacks = &codeStacks{stacks: make(map[*ticket][]uintptr)}
 	}
 	if config.Keep == trace.All {
-		w.sites = newSites()
+		w.callSites = newSites()
 	}
 	w.net = newNetwork(w, config.Network)
 	if config.DataRaces {
@@ -181,7 +181,7 @@ func (w *World) Workload(n *Node, name string, f func(core.Env)) {
 	w.workload = true
 	w.workloads = append(w.workloads, t)
 	w.noteProgress()
-	w.urgent = true
+	w.needsAttention = true
 }
 
 // Choose makes a choice outside the nodes, such as a fault or the size of the cluster. Choices with the same kind and

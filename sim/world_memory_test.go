@@ -17,10 +17,10 @@ func TestNothingOfARunIsLeftInItsSpare(t *testing.T) {
 	spare := new(Spare)
 	defer spare.Close()
 	NewWorld(Config{Spare: spare}).AddNode("never run", nil)
-	seeds(t, 50, func(seed uint64) {
+	forEachSeed(t, 50, func(seed uint64) {
 		for name, chooser := range pickers {
 			run := func(spare *Spare) uint64 {
-				return everything(Config{Chooser: chooser(seed), Spare: spare}, func(core.Env) {}).Hash()
+				return allFeaturesWorld(Config{Chooser: chooser(seed), Spare: spare}, func(core.Env) {}).Hash()
 			}
 			require.Equal(t, run(nil), run(spare), "%s, seed %d", name, seed)
 		}

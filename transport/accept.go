@@ -11,7 +11,7 @@ const acceptPause = 50 * time.Millisecond
 
 // accept accepts connections until the endpoint closes.
 func (e *endpoint) accept() {
-	defer e.node.network.Done()
+	defer e.node.goroutines.Done()
 	for {
 		socket, err := e.listener.Accept()
 		if err == nil {
@@ -49,11 +49,11 @@ func (e *endpoint) admit(socket net.Conn) {
 		reject(socket, errCrowded)
 		return
 	}
-	e.node.network.Add(1) // safe: the accepting goroutine is still counted
+	e.node.goroutines.Add(1) // safe: the accepting goroutine is still counted
 	go func() {
-		defer e.node.network.Done()
+		defer e.node.goroutines.Done()
 		_, err := e.greet(socket, e.hello, "")
-		if err != nil && !errors.Is(err, errServed) {
+		if err != nil && !errors.Is(err, errOtherProtocol) {
 			e.node.count.acceptFailures.Add(1)
 		}
 		e.mu.Lock()

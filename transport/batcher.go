@@ -102,10 +102,10 @@ func (b *batcher) fillControl(out []byte) []byte {
 // fragment.
 func (b *batcher) frame(out []byte, class core.Class, body []byte) []byte {
 	if !b.begun[class] {
-		if b.credit[class] < len(body)+messageCost {
+		if b.credit[class] < len(body)+messageOverhead {
 			return out
 		}
-		b.credit[class] -= len(body) + messageCost
+		b.credit[class] -= len(body) + messageOverhead
 		if len(body) <= fragmentSize {
 			out = header{kindWhole, class, uint32(len(body))}.append(out)
 			b.done(class, len(body))

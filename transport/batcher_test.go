@@ -42,7 +42,7 @@ func TestBatchIsInOrderOfUrgency(t *testing.T) {
 }
 
 func TestLargeMessageDelaysCriticalMessageByOneBatch(t *testing.T) {
-	b := newBatcher(limitCeiling)
+	b := newBatcher(messageCeiling)
 	put(b, core.Low, make([]byte, 4<<20))
 	first := b.fill(nil)
 	require.LessOrEqual(t, len(first), batchSize+fragmentSize+headerSize)
@@ -51,7 +51,7 @@ func TestLargeMessageDelaysCriticalMessageByOneBatch(t *testing.T) {
 }
 
 func TestShortMessagesShareABatch(t *testing.T) {
-	b := newBatcher(limitCeiling)
+	b := newBatcher(messageCeiling)
 	for range 1000 {
 		put(b, core.Normal, make([]byte, 100))
 	}
@@ -64,12 +64,12 @@ func TestShortMessagesShareABatch(t *testing.T) {
 
 // Each class of messages has its own flow control window.
 func TestFullWindowBlocksOnlyItsClass(t *testing.T) {
-	b := newBatcher(100 + messageCost)
+	b := newBatcher(100 + messageOverhead)
 	put(b, core.High, make([]byte, 100), make([]byte, 1))
 	put(b, core.Low, make([]byte, 100))
 	require.Equal(t, []core.Class{core.High, core.Low}, classesIn(t, b.fill(nil)))
 	require.Empty(t, b.fill(nil), "the High window is too small for the second message")
-	b.add(control{granted: [core.ClassCount]int{core.High: messageCost}})
+	b.add(control{granted: [core.ClassCount]int{core.High: messageOverhead}})
 	require.Empty(t, b.fill(nil), "one byte is missing")
 	b.add(control{granted: [core.ClassCount]int{core.High: 1}})
 	require.Equal(t, []core.Class{core.High}, classesIn(t, b.fill(nil)))
@@ -79,7 +79,7 @@ func TestFullWindowBlocksOnlyItsClass(t *testing.T) {
 func TestBatchesCarryEverythingOnceInOrder(t *testing.T) {
 	sizes := []int{0, 1, 100, fragmentSize - 1, fragmentSize, fragmentSize + 1, 3 * fragmentSize}
 	rapid.Check(t, func(t *rapid.T) {
-		b := newBatcher(limitCeiling)
+		b := newBatcher(messageCeiling)
 		var want, got [core.ClassCount][]byte
 		var stream []byte
 		tag := byte(0)
@@ -101,7 +101,7 @@ func TestBatchesCarryEverythingOnceInOrder(t *testing.T) {
 			before = len(stream)
 			stream = append(stream, b.fill(nil)...)
 		}
-		messages, err := decode(stream, limitCeiling, windowCeiling)
+		messages, err := decode(stream, messageCeiling, windowCeiling)
 		if err != io.EOF {
 			t.Fatalf("the stream ends with %v", err)
 		}

@@ -32,7 +32,7 @@ func (e *endpoint) stopListening() (conns []*conn, first bool) {
 	if first {
 		e.stop()
 		_ = e.listener.Close()
-		e.node.count.unclaimed.Add(uint64(e.inbox.close()))
+		e.node.count.unreadAtClose.Add(uint64(e.inbox.close()))
 		e.forgetIfEmpty()
 	}
 	return e.connections(), first

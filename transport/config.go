@@ -66,13 +66,13 @@ type Observation struct {
 }
 
 const (
-	mebibyte      = 1 << 20
-	limitCeiling  = 64 * mebibyte
-	windowSlack   = 64 << 10
-	nameCeiling   = 128
-	roleCeiling   = 64
-	messageCost   = 64 // bytes of a window that a message takes besides its body: limits the number of small messages
-	maxQueueCount = 1 << 24
+	mebibyte        = 1 << 20
+	messageCeiling  = 64 * mebibyte
+	windowSlack     = 64 << 10
+	nameCeiling     = 128
+	roleCeiling     = 64
+	messageOverhead = 64 // bytes of a window that a message takes besides its body: limits the number of small messages
+	maxQueueCount   = 1 << 24
 )
 
 func (c Config) withDefaults() Config {
@@ -117,7 +117,7 @@ func (c Config) validate() error {
 		field           string
 		value, low, top int64
 	}{
-		{"MessageLimit", int64(c.MessageLimit), 1, limitCeiling},
+		{"MessageLimit", int64(c.MessageLimit), 1, messageCeiling},
 		{"QueueMessages", int64(c.QueueMessages), 1, maxQueueCount},
 		{"QueueBytes", int64(c.QueueBytes), int64(c.MessageLimit), 1 << 32},
 		{"Window", int64(c.Window), int64(c.MessageLimit + windowSlack), 1 << 31},
@@ -138,7 +138,7 @@ func (c Config) validate() error {
 
 // grantSize returns the number of bytes that Recv takes before it grants the peer credit to send as many again. Grants
 // are infrequent, but early enough that a message of any size fits into the peer's remaining window.
-func (c Config) grantSize() int { return min(c.Window/4, c.Window-c.MessageLimit-messageCost) }
+func (c Config) grantSize() int { return min(c.Window/4, c.Window-c.MessageLimit-messageOverhead) }
 
 // checkName makes sure that names cannot be confused with addresses (no ':') and that log lines are readable.
 func checkName(field, value string, low, top int) error {

@@ -35,7 +35,7 @@ type conn struct {
 	taken  [core.ClassCount]int // bytes that Recv took and that are not yet granted again
 	fenced bool                 // the inbox accepts no more messages from this connection
 
-	turn uint64 // this connection's sequence number (see TakeTurn), as the peer reports it; only the reader uses it
+	sequence uint64 // this connection's sequence number (see TakeTurn), as the peer reports it; only the reader uses it
 }
 
 func newConn(e *endpoint, socket net.Conn, theirs hello, who identity, dialled core.Address) *conn {
@@ -53,7 +53,7 @@ func newConn(e *endpoint, socket net.Conn, theirs hello, who identity, dialled c
 
 // start runs the reader and the writer. The caller holds the endpoint's lock, and the endpoint is open.
 func (c *conn) start() {
-	c.endpoint.node.network.Add(2)
+	c.endpoint.node.goroutines.Add(2)
 	go c.write()
 	go c.read()
 }
@@ -67,7 +67,7 @@ func (c *conn) TakeTurn(turn uint64) {
 // consumed counts a message that Recv took. It returns the number of bytes to grant to the peer, or 0 while they
 // are too few to be worth a frame.
 func (c *conn) consumed(m core.Message) int {
-	c.taken[m.Class] += len(m.Body) + messageCost
+	c.taken[m.Class] += len(m.Body) + messageOverhead
 	if c.taken[m.Class] < c.endpoint.node.config.grantSize() {
 		return 0
 	}

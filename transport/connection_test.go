@@ -150,7 +150,7 @@ func TestPeerThatBreaksTheProtocolLosesItsConnection(t *testing.T) {
 		"second hello":       rawHello(2, 2, 5, "peer"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := newRecords()
+			log := newLogRecorder()
 			n := newNode(t, transport.Config{Name: "n", MessageLimit: 100_000, Log: log.logger()})
 			socket := rawDial(t, listen(t, n).Addr(), append(rawHello(2, 2, 5, "peer"), frames...))
 			requireEnd(t, socket)
@@ -162,7 +162,7 @@ func TestPeerThatBreaksTheProtocolLosesItsConnection(t *testing.T) {
 
 // The node never calls Recv, so it must not hold more than its flow-control window.
 func TestPeerThatIgnoresTheWindowLosesItsConnection(t *testing.T) {
-	log := newRecords()
+	log := newLogRecorder()
 	n := newNode(t, transport.Config{Name: "n", MessageLimit: 1000, Log: log.logger()})
 	e := listen(t, n)
 	window := 1000 + 1<<20
@@ -204,7 +204,7 @@ func TestRacingFirstSendsDialOnce(t *testing.T) {
 
 func TestHalfOpenConnectionIsClosedAndRedialled(t *testing.T) {
 	t.Parallel()
-	logA, logB := newRecords(), newRecords()
+	logA, logB := newLogRecorder(), newLogRecorder()
 	// On a busy machine, nodes with shorter intervals would also give up a connection that works.
 	a := newNode(t, transport.Config{Name: "a", KeepAlive: 500 * time.Millisecond, Log: logA.logger()})
 	b := newNode(t, transport.Config{Name: "b", KeepAlive: 500 * time.Millisecond, Log: logB.logger()})

@@ -38,7 +38,7 @@ type Counters struct {
 type counters struct {
 	messagesSent, bytesSent, writes, messagesReceived, bytesReceived       atomic.Uint64
 	queueFull                                                              [core.ClassCount]atomic.Uint64
-	tooLarge, lostTail, fenced, unclaimed                                  atomic.Uint64
+	tooLarge, lostTail, fenced, unreadAtClose                              atomic.Uint64
 	dials, dialFailures, accepted, acceptFailures                          atomic.Uint64
 	incompatible, connectionsRefused, connectionsReplaced, connectionsLost atomic.Uint64
 	halfOpen, violations, taskPanics                                       atomic.Uint64
@@ -51,7 +51,7 @@ func (n *Node) Counters() Counters {
 		MessagesSent: c.messagesSent.Load(), BytesSent: c.bytesSent.Load(), Writes: c.writes.Load(),
 		MessagesReceived: c.messagesReceived.Load(), BytesReceived: c.bytesReceived.Load(),
 		TooLarge: c.tooLarge.Load(), LostTail: c.lostTail.Load(), Fenced: c.fenced.Load(),
-		Unclaimed: c.unclaimed.Load(), Dials: c.dials.Load(), DialFailures: c.dialFailures.Load(),
+		Unclaimed: c.unreadAtClose.Load(), Dials: c.dials.Load(), DialFailures: c.dialFailures.Load(),
 		Accepted: c.accepted.Load(), AcceptFailures: c.acceptFailures.Load(),
 		Incompatible: c.incompatible.Load(), ConnectionsRefused: c.connectionsRefused.Load(),
 		ConnectionsReplaced: c.connectionsReplaced.Load(), ConnectionsLost: c.connectionsLost.Load(),

@@ -32,7 +32,7 @@ const (
 
 const (
 	fragmentSize  = 32 << 10 // a longer message is sent in fragments of this size
-	helloCeiling  = 1 << 10  // the maximum payload of kindHello and kindReject, in bytes
+	maxHelloBytes = 1 << 10  // the maximum payload of kindHello and kindReject, in bytes
 	windowCeiling = 1 << 31  // the maximum length of kindWindow
 	turnSize      = 8        // the size of kindTurn's payload
 )
@@ -60,7 +60,7 @@ func parseHeader(b []byte) (header, error) {
 	top := uint32(0)
 	switch h.kind {
 	case kindHello, kindReject:
-		top = helloCeiling
+		top = maxHelloBytes
 	case kindPing, kindPong:
 	case kindTurn:
 		top = turnSize
@@ -69,7 +69,7 @@ func parseHeader(b []byte) (header, error) {
 	case kindWhole, kindPart:
 		top = fragmentSize
 	case kindBegin:
-		top = limitCeiling
+		top = messageCeiling
 	default:
 		return header{}, fmt.Errorf("%w: frame of unknown kind %d", errProtocol, b[0])
 	}

@@ -14,9 +14,9 @@ import (
 
 func TestHeaderIsReadAsItWasWritten(t *testing.T) {
 	for _, h := range []header{
-		{kindHello, 0, 100}, {kindReject, 0, helloCeiling}, {kindPing, 0, 0}, {kindPong, 0, 0},
+		{kindHello, 0, 100}, {kindReject, 0, maxHelloBytes}, {kindPing, 0, 0}, {kindPong, 0, 0},
 		{kindWindow, core.Low, windowCeiling}, {kindWhole, core.Critical, fragmentSize},
-		{kindBegin, core.High, limitCeiling}, {kindPart, core.Normal, 1}, {kindTurn, 0, turnSize},
+		{kindBegin, core.High, messageCeiling}, {kindPart, core.Normal, 1}, {kindTurn, 0, turnSize},
 	} {
 		got, err := parseHeader(h.append(nil))
 		require.NoError(t, err)
@@ -31,11 +31,11 @@ func TestHeaderOutOfBoundsIsRefused(t *testing.T) {
 		"kind 0":               {0, 0, 0, 0, 0, 0, 0, 0},
 		"unknown class":        header{kindWhole, core.ClassCount, 1}.append(nil),
 		"reserved byte":        {6, 0, 1, 0, 0, 0, 0, 0},
-		"long hello":           header{kindHello, 0, helloCeiling + 1}.append(nil),
+		"long hello":           header{kindHello, 0, maxHelloBytes + 1}.append(nil),
 		"ping with a payload":  header{kindPing, 0, 1}.append(nil),
 		"long whole message":   header{kindWhole, 0, fragmentSize + 1}.append(nil),
 		"long fragment":        header{kindPart, 0, fragmentSize + 1}.append(nil),
-		"message over ceiling": header{kindBegin, 0, limitCeiling + 1}.append(nil),
+		"message over ceiling": header{kindBegin, 0, messageCeiling + 1}.append(nil),
 		"window over ceiling":  header{kindWindow, 0, windowCeiling + 1}.append(nil),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestMalformedHelloIsRefused(t *testing.T) {
 		"version 0":           func(h *hello) { h.low = 0 },
 		"versions backwards":  func(h *hello) { h.low, h.high = 3, 2 },
 		"no limit":            func(h *hello) { h.limit = 0 },
-		"limit over ceiling":  func(h *hello) { h.limit, h.window = limitCeiling+1, limitCeiling*2 },
+		"limit over ceiling":  func(h *hello) { h.limit, h.window = messageCeiling+1, messageCeiling*2 },
 		"window below limit":  func(h *hello) { h.window = h.limit },
 		"window over ceiling": func(h *hello) { h.window = windowCeiling + 1 },
 	} {
@@ -184,7 +184,7 @@ func FuzzFrames(f *testing.F) {
 		var cost [core.ClassCount]int
 		for _, m := range messages {
 			require.LessOrEqual(t, len(m.Body), limit)
-			cost[m.Class] += len(m.Body) + messageCost
+			cost[m.Class] += len(m.Body) + messageOverhead
 			require.LessOrEqual(t, cost[m.Class], window)
 		}
 		for i, again := range recode(t, messages) {
@@ -204,7 +204,7 @@ func recode(t *testing.T, messages []core.Message) []core.Message {
 		for batch := b.fill(nil); len(batch) > 0; batch = b.fill(nil) {
 			stream = append(stream, batch...)
 		}
-		one, err := decode(stream, limitCeiling, windowCeiling)
+		one, err := decode(stream, messageCeiling, windowCeiling)
 		require.ErrorIs(t, err, io.EOF)
 		again = append(again, one...)
 	}
@@ -224,7 +224,7 @@ func FuzzHello(f *testing.F) {
 		require.NoError(t, err)
 		require.Equal(t, h, again)
 		require.NoError(t, checkName("Name", h.name, 1, nameCeiling))
-		require.LessOrEqual(t, h.limit, uint32(limitCeiling))
+		require.LessOrEqual(t, h.limit, uint32(messageCeiling))
 	})
 }
 
@@ -232,5 +232,5 @@ func FuzzHello(f *testing.F) {
 func TestWireConstantsDoNotChange(t *testing.T) {
 	require.Equal(t, []kind{1, 2, 3, 4, 5, 6, 7, 8, 9},
 		[]kind{kindHello, kindReject, kindPing, kindPong, kindWindow, kindWhole, kindBegin, kindPart, kindTurn})
-	require.EqualValues(t, 64, messageCost)
+	require.EqualValues(t, 64, messageOverhead)
 }

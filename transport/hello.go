@@ -89,7 +89,7 @@ func (h hello) check() error {
 	if h.low == 0 || h.low > h.high {
 		return fmt.Errorf("%w: hello with versions %d to %d", errProtocol, h.low, h.high)
 	}
-	if h.limit == 0 || h.limit > limitCeiling || h.window > windowCeiling || h.window < h.limit+messageCost {
+	if h.limit == 0 || h.limit > messageCeiling || h.window > windowCeiling || h.window < h.limit+messageOverhead {
 		return fmt.Errorf("%w: hello with limit %d and window %d", errProtocol, h.limit, h.window)
 	}
 	return nil

@@ -40,7 +40,7 @@ func (in *inbox) put(from *conn, batch []core.Message) bool {
 		in.mu.Unlock()
 		return false
 	}
-	overtaken, ok := from.peer.Inbound.Admit(from, from.turn)
+	overtaken, ok := from.peer.Inbound.Admit(from, from.sequence)
 	if overtaken != nil {
 		overtaken.fenced = true
 	}

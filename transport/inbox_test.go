@@ -79,14 +79,14 @@ func TestAFloodOfUrgentMessagesLeavesRoomForOthers(t *testing.T) {
 func TestGrantsLeaveRoomForTheLongestMessage(t *testing.T) {
 	for _, c := range []Config{
 		Config{Name: "a"}.withDefaults(),
-		Config{Name: "a", MessageLimit: limitCeiling}.withDefaults(),
+		Config{Name: "a", MessageLimit: messageCeiling}.withDefaults(),
 		Config{Name: "a", MessageLimit: 1}.withDefaults(),
 		Config{Name: "a", MessageLimit: 5000, Window: 5000 + windowSlack}.withDefaults(),
 	} {
 		require.NoError(t, c.validate())
 		// The longest message must fit even when Recv has taken the maximum that is not yet granted again.
 		withheld := c.grantSize() - 1
-		require.GreaterOrEqual(t, c.Window-withheld, c.MessageLimit+messageCost, "limit %d", c.MessageLimit)
+		require.GreaterOrEqual(t, c.Window-withheld, c.MessageLimit+messageOverhead, "limit %d", c.MessageLimit)
 		require.Positive(t, c.grantSize())
 	}
 }

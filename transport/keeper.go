@@ -19,7 +19,7 @@ func (n *Node) checkInterval() time.Duration { return n.config.KeepAlive / peers
 
 // keepAliveLoop checks that the peers of all connections respond, and that their certificates are still valid.
 func (e *endpoint) keepAliveLoop() {
-	defer e.node.network.Done()
+	defer e.node.goroutines.Done()
 	ticker := time.NewTicker(e.node.checkInterval())
 	defer ticker.Stop()
 	for checks := 1; ; checks++ {
@@ -50,9 +50,9 @@ func (c *conn) checkSilence() {
 	case peers.Pong:
 		c.out.notify(func(control *control) { control.pong = true })
 	case peers.Probe:
-		node.network.Go(func() { c.replaceIfStuck(c.net.RemoteAddr().String(), pongs) })
+		node.goroutines.Go(func() { c.replaceIfStuck(c.net.RemoteAddr().String(), pongs) })
 	case peers.ProbeName:
-		node.network.Go(func() { c.replaceIfStuck(string(c.dialled), pongs) })
+		node.goroutines.Go(func() { c.replaceIfStuck(string(c.dialled), pongs) })
 	case peers.GiveUp:
 		c.end(fmt.Errorf("%w for %v", errSilent, peers.GiveUpChecks*node.checkInterval()))
 	}
@@ -87,9 +87,9 @@ func (c *conn) replaceIfStuck(address string, pongs uint64) {
 	case <-e.closing.Done():
 	case <-time.After(peers.ProbeGrace(keepAlive, time.Since(connected))):
 		if c.pongs.Load() == pongs {
-			e.suggest(c.dialled, socket.RemoteAddr().String())
+			e.setNextAddress(c.dialled, socket.RemoteAddr().String())
 			c.end(fmt.Errorf("%w, although a new connection gets a response", errSilent))
-			_, _ = e.dialling(c.dialled) // the next Send reports an error
+			_, _ = e.ensureDialling(c.dialled) // the next Send reports an error
 		}
 	}
 }

@@ -203,7 +203,7 @@ func TestASlowLookupIsNamedAndAwaited(t *testing.T) {
 
 // A place ID identifies where an endpoint listens: see peers.Place.
 func TestPlaceIDSurvivesARestartOnlyIfTheNetworkNamespaceIsKnown(t *testing.T) {
-	first, _ := pair(t)
+	first, _ := endpointPair(t)
 	restarted := newEndpoint(first.node, first.listener)
 	require.Equal(t, networkStack() != "", first.Place() == restarted.Place())
 }

@@ -27,11 +27,11 @@ type Node struct {
 	perturb *perturber // adds random delays; nil unless Config.Perturb asks for them
 	count   counters
 
-	context context.Context
-	cancel  context.CancelFunc
-	dead    chan struct{} // closed when the node has died: every later call of a task ends that task
-	tasks   tasks
-	network sync.WaitGroup // the goroutines of all endpoints
+	context    context.Context
+	cancel     context.CancelFunc
+	dead       chan struct{} // closed when the node has died: every later call of a task ends that task
+	tasks      tasks
+	goroutines sync.WaitGroup // the goroutines of all endpoints
 
 	mu        sync.Mutex
 	endpoints map[*endpoint]struct{}
@@ -106,7 +106,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 	written := make(chan struct{})
 	go func() {
-		n.network.Wait()
+		n.goroutines.Wait()
 		close(written)
 	}()
 	select {
@@ -134,7 +134,7 @@ func (n *Node) Kill() { n.die(nil) }
 func (n *Node) Wait(ctx context.Context) error {
 	gone := make(chan struct{})
 	go func() {
-		n.network.Wait()
+		n.goroutines.Wait()
 		close(gone)
 	}()
 	for _, part := range []<-chan struct{}{n.tasks.idle(), gone} {
@@ -183,7 +183,7 @@ func (n *Node) adopt(e *endpoint) bool {
 		return false
 	}
 	n.endpoints[e] = struct{}{}
-	n.network.Add(2)
+	n.goroutines.Add(2)
 	return true
 }
 

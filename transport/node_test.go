@@ -57,7 +57,7 @@ type records struct {
 	text []string
 }
 
-func newRecords() *records {
+func newLogRecorder() *records {
 	r := &records{}
 	r.cond = sync.NewCond(&r.mu)
 	return r
@@ -120,7 +120,7 @@ func TestConfigErrorsNameFieldValueAndBound(t *testing.T) {
 }
 
 func TestPanicInATaskEndsTheNodeAndIsReported(t *testing.T) {
-	log := newRecords()
+	log := newLogRecorder()
 	n := newNode(t, transport.Config{Name: "n", Log: log.logger()})
 	other := make(chan struct{})
 	n.Env().Go("other", func() {
@@ -172,7 +172,7 @@ func TestNotesReachTheObserver(t *testing.T) {
 }
 
 func TestNotesAreDebugRecordsWithoutAnObserver(t *testing.T) {
-	log := newRecords()
+	log := newLogRecorder()
 	n := newNode(t, transport.Config{Name: "n", Log: log.logger()})
 	n.Env().Note(fact("level REJECT"))
 	require.Contains(t, log.await("noted"), `event="level REJECT"`)

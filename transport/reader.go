@@ -18,7 +18,7 @@ const (
 // read is the reader's goroutine. It collects the messages that one read of the socket returned, and delivers
 // them together.
 func (c *conn) read() {
-	defer c.endpoint.node.network.Done()
+	defer c.endpoint.node.goroutines.Done()
 	r := &reader{
 		conn:   c,
 		source: bufio.NewReaderSize(&receivedReader{c}, readSize),
@@ -33,7 +33,7 @@ func (c *conn) read() {
 			}
 		}
 		if err != nil {
-			c.end(lingered(err))
+			c.end(ignoreLingerTimeout(err))
 			return
 		}
 	}
@@ -113,13 +113,13 @@ func (r *reader) frame() error {
 // arrive only once, and before any message.
 func (r *reader) turn(h header) error {
 	b := make([]byte, turnSize)
-	if h.length != turnSize || r.conn.turn != 0 {
+	if h.length != turnSize || r.conn.sequence != 0 {
 		return fmt.Errorf("%w: a turn out of place", errProtocol)
 	}
 	if _, err := io.ReadFull(r.source, b); err != nil {
 		return unexpected(err)
 	}
-	r.conn.turn = binary.LittleEndian.Uint64(b)
+	r.conn.sequence = binary.LittleEndian.Uint64(b)
 	return nil
 }
 
@@ -151,7 +151,7 @@ func (r *reader) deliver() bool {
 	case e.inbox.put(r.conn, r.batch):
 		count.messagesReceived.Add(uint64(len(r.batch)))
 	case e.isClosed(): // keep reading, so that what is queued can still be written
-		count.unclaimed.Add(uint64(len(r.batch))) // dropped, because the endpoint is closed
+		count.unreadAtClose.Add(uint64(len(r.batch))) // dropped, because the endpoint is closed
 	default:
 		count.fenced.Add(uint64(len(r.batch))) // dropped, because the peer has moved to another connection
 		useful = false

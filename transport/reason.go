@@ -66,8 +66,8 @@ func (e *foreignError) Error() string {
 // Is matches errProtocol.
 func (e *foreignError) Is(target error) bool { return target == errProtocol }
 
-// foreign identifies the protocol of a peer whose first bytes are not a frame.
-func foreign(first []byte) *foreignError {
+// identifyForeign identifies the protocol of a peer whose first bytes are not a frame.
+func identifyForeign(first []byte) *foreignError {
 	text := string(first)
 	known := []struct{ prefix, protocol string }{
 		{"GET ", "HTTP"}, {"HEAD ", "HTTP"}, {"POST ", "HTTP"}, {"PUT ", "HTTP"}, {"DELETE ", "HTTP"},

@@ -90,7 +90,7 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 }
 
 func TestAnHTTPRequestIsAnsweredWithTheReason(t *testing.T) {
-	log := newRecords()
+	log := newLogRecorder()
 	n := newNode(t, transport.Config{Name: "n", Log: log.logger()})
 	answer, err := http.Post("http://"+string(listen(t, n).Addr())+"/metrics", "text/plain", http.NoBody)
 	require.NoError(t, err)

@@ -36,7 +36,7 @@ func (r *reassembly) place(h header, open func(class core.Class, cost int) bool)
 		if h.kind == kindBegin && h.length <= fragmentSize {
 			return nil, fmt.Errorf("%w: fragments of a message of %d bytes", errProtocol, h.length)
 		}
-		if !open(h.class, int(h.length)+messageCost) {
+		if !open(h.class, int(h.length)+messageOverhead) {
 			return nil, fmt.Errorf("%w: more of class %v than was granted", errProtocol, h.class)
 		}
 		*p = partialMessage{body: make([]byte, h.length), open: true}

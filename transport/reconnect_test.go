@@ -45,7 +45,7 @@ func (g greeted) attach(e *endpoint) error {
 }
 
 func TestAConnectionAttachedLateDoesNotReplaceTheLaterOne(t *testing.T) {
-	e, _ := pair(t)
+	e, _ := endpointPair(t)
 	first, second := greetFrom(t, e, 1), greetFrom(t, e, 2)
 	require.NoError(t, second.attach(e))
 	current := e.peers.Find("peer")
@@ -57,7 +57,7 @@ func TestAConnectionAttachedLateDoesNotReplaceTheLaterOne(t *testing.T) {
 // A reader may deliver messages some time after it has read them. They must not arrive after messages of the connection
 // that has replaced the reader's connection.
 func TestNothingArrivesFromAReplacedConnection(t *testing.T) {
-	e, _ := pair(t)
+	e, _ := endpointPair(t)
 	first, second := greetFrom(t, e, 1), greetFrom(t, e, 2)
 	require.NoError(t, first.attach(e))
 	earlier := e.peers.Find("peer")

@@ -13,13 +13,13 @@ import (
 
 // route is the state of an address that was dialled.
 type route struct {
-	peer      *peer         // the peer that was reached; nil before the first success
-	dialling  chan struct{} // closed when the current attempt ends; nil when there is none
-	err       error         // why the last attempt failed, an UnreachableError; nil after a success
-	failures  int           // the number of failed attempts in a row
-	earliest  time.Time     // no attempt before this time
-	suggested []string      // addresses that the next attempt uses in place of a DNS lookup; usually nil
-	stage     atomic.Uint32 // the stage of the current or last attempt
+	peer       *peer         // the peer that was reached; nil before the first success
+	dialling   chan struct{} // closed when the current attempt ends; nil when there is none
+	err        error         // why the last attempt failed, an UnreachableError; nil after a success
+	failures   int           // the number of failed attempts in a row
+	nextDialAt time.Time     // no attempt before this time
+	suggested  []string      // addresses that the next attempt uses in place of a DNS lookup; usually nil
+	stage      atomic.Uint32 // the stage of the current or last attempt
 }
 
 // The stages of a dial.
@@ -42,7 +42,7 @@ func (e *endpoint) connection(ctx context.Context, to core.Address) (*conn, erro
 	case !strings.Contains(string(to), ":"):
 		return nil, &core.UnreachableError{Address: to, Reason: "not connected"}
 	}
-	return e.reach(ctx, to)
+	return e.dialOrWait(ctx, to)
 }
 
 // find returns the connection to an address or name, or nil. The caller holds the lock.
@@ -53,9 +53,9 @@ func (e *endpoint) find(to core.Address) *conn {
 	return e.peers.Find(to)
 }
 
-// reach dials, or waits for the dial in progress, until ctx ends.
-func (e *endpoint) reach(ctx context.Context, to core.Address) (*conn, error) {
-	dialling, err := e.dialling(to)
+// dialOrWait dials, or waits for the dial in progress, until ctx ends.
+func (e *endpoint) dialOrWait(ctx context.Context, to core.Address) (*conn, error) {
+	dialling, err := e.ensureDialling(to)
 	if err != nil {
 		return nil, err
 	}
@@ -82,9 +82,9 @@ func (e *endpoint) reach(ctx context.Context, to core.Address) (*conn, error) {
 	return nil, &core.UnreachableError{Address: to, Reason: "the connection ended at once"}
 }
 
-// dialling returns a channel that is closed when the current attempt has ended, and starts an attempt if there is none.
-// It returns nil if there is a connection by now.
-func (e *endpoint) dialling(to core.Address) (<-chan struct{}, error) {
+// ensureDialling returns a channel that is closed when the current attempt has ended, and starts an attempt if there is
+// none. It returns nil if there is a connection by now.
+func (e *endpoint) ensureDialling(to core.Address) (<-chan struct{}, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -106,11 +106,11 @@ func (e *endpoint) dialling(to core.Address) (<-chan struct{}, error) {
 	if r.dialling != nil {
 		return r.dialling, nil
 	}
-	if time.Until(r.earliest) > 0 {
+	if time.Until(r.nextDialAt) > 0 {
 		return nil, r.err
 	}
 	r.dialling = make(chan struct{})
-	e.node.network.Add(1) // safe: the endpoint is open, so its accepting goroutine is still counted
+	e.node.goroutines.Add(1) // safe: the endpoint is open, so its accepting goroutine is still counted
 	go e.dial(to, r.suggested, r)
 	r.suggested = nil
 	return r.dialling, nil
@@ -122,7 +122,7 @@ func (e *endpoint) dropOldRoutes() {
 		return
 	}
 	for to, r := range e.routes {
-		if r.dialling == nil && (r.peer == nil || r.peer.Current() == nil) && time.Until(r.earliest) <= 0 {
+		if r.dialling == nil && (r.peer == nil || r.peer.Current() == nil) && time.Until(r.nextDialAt) <= 0 {
 			delete(e.routes, to)
 		}
 	}
@@ -130,7 +130,7 @@ func (e *endpoint) dropOldRoutes() {
 
 // dial makes one attempt and notifies the callers that wait for it.
 func (e *endpoint) dial(to core.Address, addresses []string, r *route) {
-	defer e.node.network.Done()
+	defer e.node.goroutines.Done()
 	e.node.count.dials.Add(1)
 	p, err := e.connect(to, addresses, r)
 	if err != nil {
@@ -146,12 +146,12 @@ func (e *endpoint) dial(to core.Address, addresses []string, r *route) {
 	}
 	e.node.count.dialFailures.Add(1)
 	config := &e.node.config
-	r.earliest = time.Now().Add(peers.Backoff(config.BackoffMin, config.BackoffMax, r.failures, e.node.rand.Int64N))
+	r.nextDialAt = time.Now().Add(peers.Backoff(config.BackoffMin, config.BackoffMax, r.failures, e.node.rand.Int64N))
 	r.failures++
 }
 
-// suggest makes the next dial of an address go where a probe has just found the peer, without a lookup.
-func (e *endpoint) suggest(to core.Address, found string) {
+// setNextAddress makes the next dial of an address go where a probe has just found the peer, without a lookup.
+func (e *endpoint) setNextAddress(to core.Address, found string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if r := e.routes[to]; r != nil {

@@ -103,9 +103,9 @@ func (e *refusedError) Is(target error) bool {
 }
 
 var (
-	errNoTLS   = errors.New("the peer ended the TLS handshake without a TLS response: see its log")
-	errExpired = errors.New("the certificate of the peer has ended")
-	errServed  = errors.New("another protocol was served") // not a failure
+	errNoTLS         = errors.New("the peer ended the TLS handshake without a TLS response: see its log")
+	errExpired       = errors.New("the certificate of the peer has ended")
+	errOtherProtocol = errors.New("another protocol was served") // not a failure
 )
 
 // secure performs the TLS handshake on a socket, whose deadline is set, and identifies the peer. Without TLS it returns
@@ -136,7 +136,7 @@ func (e *endpoint) secure(socket net.Conn, dialled bool) (net.Conn, identity, er
 		defer cancel()
 		serve(ctx, secured)
 		_ = secured.Close()
-		return secured, identity{}, errServed
+		return secured, identity{}, errOtherProtocol
 	}
 	peer, err := t.Identify(state.PeerCertificates, dialled)
 	if err == nil && len(state.PeerCertificates) == 0 {
@@ -176,7 +176,7 @@ func (e *endpoint) handshakeError(socket net.Conn, err error, dialled bool) erro
 	case dialled || !isPlain || plain.Conn == nil:
 		return fmt.Errorf("TLS handshake: %w", err)
 	}
-	if other := foreign(plain.RecordHeader[:]); other.Protocol == "HTTP" {
+	if other := identifyForeign(plain.RecordHeader[:]); other.Protocol == "HTTP" {
 		answerForeign(socket, other)
 		return other
 	}
@@ -189,7 +189,7 @@ func (e *endpoint) handshakeError(socket net.Conn, err error, dialled bool) erro
 // unread data would reset the connection, and the reason could be lost.
 func refuse(socket net.Conn, cause error) {
 	text := cause.Error()
-	text = text[:min(len(text), helloCeiling)]
+	text = text[:min(len(text), maxHelloBytes)]
 	frame := append(header{kind: kindReject, length: uint32(len(text))}.append(nil), text...)
 	if _, err := socket.Write(frame); err != nil {
 		return

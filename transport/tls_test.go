@@ -37,8 +37,8 @@ func certificate(t *testing.T, name string) *tls.Certificate {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// secured returns settings that accept every certificate.
-func secured(t *testing.T, name string) *transport.TLS {
+// permissiveTLS returns settings that accept every certificate.
+func permissiveTLS(t *testing.T, name string) *transport.TLS {
 	own := certificate(t, name)
 	return &transport.TLS{
 		Certificate: func() (*tls.Certificate, error) { return own, nil },
@@ -52,8 +52,8 @@ func secured(t *testing.T, name string) *transport.TLS {
 }
 
 func TestMessagesHaveThePeerOfTheCertificate(t *testing.T) {
-	a := listen(t, newNode(t, transport.Config{Name: "a", TLS: secured(t, "ann")}))
-	b := listen(t, newNode(t, transport.Config{Name: "b", TLS: secured(t, "ben")}))
+	a := listen(t, newNode(t, transport.Config{Name: "a", TLS: permissiveTLS(t, "ann")}))
+	b := listen(t, newNode(t, transport.Config{Name: "b", TLS: permissiveTLS(t, "ben")}))
 	send(t, a, b.Addr(), "hello")
 	_, m, err := b.Recv(t.Context())
 	require.NoError(t, err)
@@ -66,7 +66,7 @@ func TestMessagesHaveThePeerOfTheCertificate(t *testing.T) {
 
 func TestBothSidesOfARefusalGetItsReason(t *testing.T) {
 	refusing := func(name string) *transport.TLS {
-		s := secured(t, name)
+		s := permissiveTLS(t, name)
 		s.Identify = func([]*x509.Certificate, bool) (core.Peer, error) { return core.Peer{}, errors.New("not you") }
 		return s
 	}
@@ -75,23 +75,23 @@ func TestBothSidesOfARefusalGetItsReason(t *testing.T) {
 		sent, refused string // the error of the sender, and the log text of the receiver
 	}{
 		"by the node that was dialled": {
-			secured(t, "a"), refusing("b"), `the peer refuses the connection: "not you"`, "not you",
+			permissiveTLS(t, "a"), refusing("b"), `the peer refuses the connection: "not you"`, "not you",
 		},
 		"by the node that dials": {
-			refusing("a"), secured(t, "b"), "not you", `refuses the connection: \"not you\"`,
+			refusing("a"), permissiveTLS(t, "b"), "not you", `refuses the connection: \"not you\"`,
 		},
 		"without a certificate": {
-			nil, secured(t, "b"), `the peer refuses the connection: "connections to this node need a certificate"`,
+			nil, permissiveTLS(t, "b"), `the peer refuses the connection: "connections to this node need a certificate"`,
 			"connections to this node need a certificate",
 		},
 		"without a certificate at the other side": {
-			secured(t, "a"), nil,
+			permissiveTLS(t, "a"), nil,
 			"the peer ended the TLS handshake without a TLS response: see its log",
 			"the peer speaks TLS",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := newRecords()
+			log := newLogRecorder()
 			from := listen(t, newNode(t, transport.Config{Name: "a", TLS: c.from}))
 			to := listen(t, newNode(t, transport.Config{Name: "b", TLS: c.to, Log: log.logger()}))
 			err := from.Send(t.Context(), to.Addr(), text("hello"))
@@ -104,7 +104,7 @@ func TestBothSidesOfARefusalGetItsReason(t *testing.T) {
 
 func TestAConnectionEndsWhenTheCertificateOfItsPeerNoLongerCounts(t *testing.T) {
 	var late, revoked atomic.Bool
-	settings := secured(t, "b")
+	settings := permissiveTLS(t, "b")
 	settings.Now = func() time.Time {
 		if late.Load() {
 			return time.Now().Add(48 * time.Hour)
@@ -117,8 +117,8 @@ func TestAConnectionEndsWhenTheCertificateOfItsPeerNoLongerCounts(t *testing.T) 
 		}
 		return nil
 	}
-	log := newRecords()
-	from := listen(t, newNode(t, transport.Config{Name: "a", TLS: secured(t, "a")}))
+	log := newLogRecorder()
+	from := listen(t, newNode(t, transport.Config{Name: "a", TLS: permissiveTLS(t, "a")}))
 	to := listen(t, newNode(t, transport.Config{
 		Name: "b", TLS: settings, Log: log.logger(), KeepAlive: 20 * time.Millisecond,
 	}))
@@ -150,7 +150,7 @@ func TestAConnectionEndsWhenTheCertificateOfItsPeerNoLongerCounts(t *testing.T) 
 }
 
 func TestAnotherProtocolIsServedOnTheSamePort(t *testing.T) {
-	settings := secured(t, "b")
+	settings := permissiveTLS(t, "b")
 	settings.Serve = map[string]func(context.Context, net.Conn){
 		"echo": func(_ context.Context, socket net.Conn) { _, _ = io.CopyN(socket, socket, 5) },
 	}
@@ -184,15 +184,15 @@ func TestASignatureNamesItsSignerAndIsValidOnlyForItsText(t *testing.T) {
 	notary := func(settings *transport.TLS) peers.Notary {
 		return listen(t, newNode(t, transport.Config{Name: "a", TLS: settings})).(peers.Notary)
 	}
-	refusing := secured(t, "eva")
+	refusing := permissiveTLS(t, "eva")
 	refusing.Identify = func([]*x509.Certificate, bool) (core.Peer, error) { return core.Peer{}, errors.New("not you") }
-	stop, ben := []byte("stop"), notary(secured(t, "ben"))
-	proof := notary(secured(t, "ann")).Sign(stop)
+	stop, ben := []byte("stop"), notary(permissiveTLS(t, "ben"))
+	proof := notary(permissiveTLS(t, "ann")).Sign(stop)
 	signer, ok := ben.Signer(stop, proof)
 	require.True(t, ok)
 	require.Equal(t, "ann", signer.Name)
 
-	stolen := secured(t, "eva") // the certificate of ann, without its key
+	stolen := permissiveTLS(t, "eva") // the certificate of ann, without its key
 	stolen.Certificate = func() (*tls.Certificate, error) {
 		own := certificate(t, "ann")
 		own.PrivateKey = certificate(t, "eva").PrivateKey

@@ -28,7 +28,7 @@ func TestRealEnvironmentKeepsTheContract(t *testing.T) {
 	}
 	t.Run("TLS", func(t *testing.T) {
 		t.Parallel()
-		envtest.Run(t, realWorld{limit: testMessageLimit, tls: secured(t, "any")})
+		envtest.Run(t, realWorld{limit: testMessageLimit, tls: permissiveTLS(t, "any")})
 	})
 	t.Run("smallest windows", func(t *testing.T) {
 		t.Parallel()

@@ -9,13 +9,13 @@ import (
 // write is the goroutine that writes to the connection. It writes the queued messages, the most urgent priority class
 // first, with one system call for each batch.
 func (c *conn) write() {
-	defer c.endpoint.node.network.Done()
+	defer c.endpoint.node.goroutines.Done()
 	batch, buffer := newBatcher(c.hello.window), []byte(nil)
 	for {
 		buffer = batch.fill(buffer[:0])
 		if len(buffer) > 0 {
 			if _, err := c.net.Write(buffer); err != nil {
-				c.end(lingered(err))
+				c.end(ignoreLingerTimeout(err))
 				return
 			}
 			c.wrote(batch, len(buffer))
@@ -66,9 +66,9 @@ func (c *conn) closeWrite() {
 	c.end(nil)
 }
 
-// lingered treats the expiry of Config.Linger, the time limit for writing after Close, as an orderly end.
+// ignoreLingerTimeout treats the expiry of Config.Linger, the time limit for writing after Close, as an orderly end.
 // Counters.LostTail counts the messages that were not written.
-func lingered(err error) error {
+func ignoreLingerTimeout(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return nil
 	}

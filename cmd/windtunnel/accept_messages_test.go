@@ -99,15 +99,15 @@ func TestAnAcceptedDataRaceDoesNotHideALaterRaceInTheSameRun(t *testing.T) {
 	r := newRepository(t)
 	r.commit("race", "go.mod", "module example.com/shop\n\ngo 1.25\n", "a_test.go", racingTest)
 	const search = "test --race --seed=1 --seeds=20 --for=1h --shrink=0"
-	expect(t, exitcode.Failed, search)
-	expect(t, exitcode.OK, "accept --all --reason=known")
-	expect(t, exitcode.OK, search)
+	expectExit(t, exitcode.Failed, search)
+	expectExit(t, exitcode.OK, "accept --all --reason=known")
+	expectExit(t, exitcode.OK, search)
 	t.Setenv("MORE", "1")
 	folder := t.TempDir()
 	const later = `data race at a_test.go:1[12]\n`
-	require.Regexp(t, later, expect(t, exitcode.Failed, search+" --out="+folder))
+	require.Regexp(t, later, expectExit(t, exitcode.Failed, search+" --out="+folder))
 	files, err := filepath.Glob(folder + "/shop.*.json")
 	require.NoError(t, err)
 	require.Len(t, files, 1)
-	require.Regexp(t, "(?s)replayed: identical.*"+later, expect(t, exitcode.Failed, "test --replay "+files[0]))
+	require.Regexp(t, "(?s)replayed: identical.*"+later, expectExit(t, exitcode.Failed, "test --replay "+files[0]))
 }

@@ -282,9 +282,9 @@ func TestBisectLeavesOutTheRunsOfAnAcceptedFailure(t *testing.T) {
 	r := newRepository(t)
 	r.commit("count views", "go.mod", "module example.com/habits\n\ngo 1.25\n", test, oneBug)
 	r.commit("lose money", test, string(text))
-	expect(t, exitcode.Failed, "test ./orders --shrink=0 --out=out"+habitFlags)
+	expectExit(t, exitcode.Failed, "test ./orders --shrink=0 --out=out"+fixedSeedFlags)
 	files := failuresOfOrders(t)
-	expect(t, exitcode.OK, "accept --reason=later "+files["views"])
+	expectExit(t, exitcode.OK, "accept --reason=later "+files["views"])
 
 	code, out := r.run("bisect", files["money"], "HEAD~1", "HEAD", "--seeds=100", "--for=10m")
 	require.Equal(t, exitcode.OK, code, out)

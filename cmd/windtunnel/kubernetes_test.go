@@ -83,7 +83,7 @@ func TestTheJobsRunTheirShardAndTheMerge(t *testing.T) {
 		out, err := c.Output()
 		if len(out) > 0 {
 			// The real windtunnel must accept the arguments that the fake has printed.
-			accepted(t, job.Metadata.Name, strings.Fields(string(out)))
+			requireValidArgs(t, job.Metadata.Name, strings.Fields(string(out)))
 		}
 		return string(out), err
 	}

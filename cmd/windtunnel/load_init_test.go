@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// initialize runs init, and returns what it has printed.
-func initialize(t *testing.T, code int, args ...string) string {
+// runInit runs init, and returns what it has printed.
+func runInit(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
 	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out, Data: &out}
@@ -28,13 +28,13 @@ func initialize(t *testing.T, code int, args ...string) string {
 // contains quotes, so that putting it in quotes would not work.
 func TestInitAcceptsAnUnquotedCurlCommand(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "job.yaml")
-	initialize(t, exitcode.OK, file, "curl", "http://127.0.0.1/a", "-H", "X-A: it's", "--compressed", "-k")
+	runInit(t, exitcode.OK, file, "curl", "http://127.0.0.1/a", "-H", "X-A: it's", "--compressed", "-k")
 	job, err := jobfile.Read(file)
 	require.NoError(t, err)
 	require.Equal(t, "http://127.0.0.1/a", job.Spec.Workflows[0].Target.URL)
 	require.Equal(t, "it's", job.Spec.Workflows[0].Target.Headers[0].Value)
-	require.Contains(t, initialize(t, exitcode.Usage, file, "curl", "http://127.0.0.1/a"), "exists")
-	require.Contains(t, initialize(t, exitcode.OK, "curl", "http://127.0.0.1/a"), "url: /a")
+	require.Contains(t, runInit(t, exitcode.Usage, file, "curl", "http://127.0.0.1/a"), "exists")
+	require.Contains(t, runInit(t, exitcode.OK, "curl", "http://127.0.0.1/a"), "url: /a")
 }
 
 func TestInitWritesARowsFileBesideManyTargets(t *testing.T) {
@@ -43,20 +43,20 @@ func TestInitWritesARowsFileBesideManyTargets(t *testing.T) {
 	text := append(bytes.Repeat([]byte("GET http://127.0.0.1/a\n"), 99), "GET http://127.0.0.1/\n"...)
 	require.NoError(t, os.WriteFile(targets, text, 0o600))
 	file := filepath.Join(folder, "job.yaml")
-	initialize(t, exitcode.OK, file, "--vegeta", targets)
+	runInit(t, exitcode.OK, file, "--vegeta", targets)
 	job, err := jobfile.Read(file)
 	require.NoError(t, err)
 	require.EqualValues(t, 100, job.Spec.Workflows[0].Target.Iteration.Rows.Count)
 	require.NoError(t, os.Remove(file))
-	require.Contains(t, initialize(t, exitcode.Usage, file, "--vegeta", targets), "job.csv exists")
+	require.Contains(t, runInit(t, exitcode.Usage, file, "--vegeta", targets), "job.csv exists")
 	require.NoFileExists(t, file, "both files are written, or none")
-	require.Contains(t, initialize(t, exitcode.Usage, "--vegeta", targets), "100 targets need a data file")
-	require.Contains(t, initialize(t, exitcode.Usage, "--har", targets), "targets.txt: not a HAR file")
-	require.Contains(t, initialize(t, exitcode.Usage, "--vegeta", targets, "--pauses"), "need a --har FILE")
+	require.Contains(t, runInit(t, exitcode.Usage, "--vegeta", targets), "100 targets need a data file")
+	require.Contains(t, runInit(t, exitcode.Usage, "--har", targets), "targets.txt: not a HAR file")
+	require.Contains(t, runInit(t, exitcode.Usage, "--vegeta", targets, "--pauses"), "need a --har FILE")
 }
 
 func TestTargetFlagMayPrecedeACurlCommand(t *testing.T) {
-	out := initialize(t, exitcode.OK, "-", "--target", "http://127.0.0.1:7000", "curl", "https://shop.example/a", "-k")
+	out := runInit(t, exitcode.OK, "-", "--target", "http://127.0.0.1:7000", "curl", "https://shop.example/a", "-k")
 	require.Contains(t, out, "target: http://127.0.0.1:7000\n")
 	require.Contains(t, out, "url: /a\n")
 }

@@ -39,7 +39,7 @@ func TestPagesUseTheCommandLine(t *testing.T) {
 				for i, word := range words {
 					words[i] = strings.NewReplacer("'", "", `"`, "").Replace(word)
 				}
-				accepted(t, filepath.Base(page), words)
+				requireValidArgs(t, filepath.Base(page), words)
 				found++
 			}
 		}

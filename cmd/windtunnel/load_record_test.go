@@ -104,6 +104,6 @@ func TestARecordedJourneyRunsWithNewIDsAndTokens(t *testing.T) {
 	exit, said := testCommandLine(t, "run", file, "--once")
 	require.Equal(t, exitcode.OK, exit, said)
 	require.Equal(t, []string{"/orders/1/pay", "/orders/2/pay"}, paid())
-	require.Contains(t, initialize(t, exitcode.Usage, file, "--record", service), "exists")
-	require.Contains(t, initialize(t, exitcode.Usage, "--listen", ":0"), "needs a --record URL")
+	require.Contains(t, runInit(t, exitcode.Usage, file, "--record", service), "exists")
+	require.Contains(t, runInit(t, exitcode.Usage, "--listen", ":0"), "needs a --record URL")
 }

@@ -18,10 +18,10 @@ func TestAGateKeepsResults(t *testing.T) {
 	kept := filepath.Join(t.TempDir(), "kept")
 	// start runs a windtunnel command as a server until the test ends.
 	gate := start(t, "gate", "--listen", "127.0.0.1:0", "--results", kept, "--retention", "5s", "--web", "127.0.0.1:0")
-	at := regexp.MustCompile(`listens on (\S+)`).FindStringSubmatch(gate.said)[1]
-	site := gate.next(t, `see (http://\S+)/`)
+	at := regexp.MustCompile(`listens on (\S+)`).FindStringSubmatch(gate.firstLine)[1]
+	site := gate.awaitMatch(t, `see (http://\S+)/`)
 	manager := start(t, "manager", "--datacenter", "dc", "--listen", "127.0.0.1:0", "--gate", at)
-	managerAt := regexp.MustCompile(`listens on ([^\s,]+)`).FindStringSubmatch(manager.said)[1]
+	managerAt := regexp.MustCompile(`listens on ([^\s,]+)`).FindStringSubmatch(manager.firstLine)[1]
 	start(t, "worker", "--name", "a", "--cores", "2", "--manager", managerAt)
 
 	out := filepath.Join(t.TempDir(), "results.json")

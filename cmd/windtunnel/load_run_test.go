@@ -34,7 +34,7 @@ func TestRunCountsExactlyWhatTheTargetReceived(t *testing.T) {
 	page := filepath.Join(folder, "run.html")
 	code, said, problems := windtunnel(t, "run", jobFile(t, shortJob), "--out", out, "--report", report, "--html", page)
 	require.Zero(t, code, "%s%s", said, problems)
-	r, got := readResults(t, out), received(t, report)
+	r, got := readResults(t, out), readTargetReport(t, report)
 	require.Equal(t, "COMPLETED", r.State)
 	require.EqualValues(t, 120, r.Planned)
 	require.Equal(t, got.Received, r.Requests)
@@ -87,7 +87,7 @@ func TestOneRequestNeedsNoJobFile(t *testing.T) {
 	require.NotZero(t, exported.Load(), "metrics are sent at the end at the latest")
 	need.Unix(t) // The target writes its report at SIGTERM.
 	require.Zero(t, target.stop())
-	require.EqualValues(t, 25, received(t, report).ByPath["/a"])
+	require.EqualValues(t, 25, readTargetReport(t, report).ByPath["/a"])
 }
 
 func TestWrongThresholdsNameTheirFlag(t *testing.T) {
@@ -141,18 +141,18 @@ func TestInterruptedRunCancelsItsJobAndLeavesNothingBehind(t *testing.T) {
 	folder := t.TempDir()
 	out, report := filepath.Join(folder, "results.json"), filepath.Join(folder, "target.json")
 	job := strings.Replace(shortJob, "duration: 2s", "duration: 10m", 1)
-	run := show(t, "run", jobFile(t, job), "--report", report, "--out", out)
-	run.elapsed(0) // load is running
+	run := startCommand(t, "run", jobFile(t, job), "--report", report, "--out", out)
+	run.awaitElapsed(0) // load is running
 	require.NoError(t, run.Process.Signal(os.Interrupt))
 	code, output := run.end()
 	require.Equal(t, 130, code, output)
 	require.Contains(t, output, "short CANCELLED after")
-	r, got := readResults(t, out), received(t, report)
+	r, got := readResults(t, out), readTargetReport(t, report)
 	require.Equal(t, "CANCELLED", r.State)
 	require.Equal(t, 130, r.ExitCode)
 	require.True(t, got.Complete, "the target was not shut down cleanly")
 	require.NoError(t, audit.AddsUp(r))
-	require.NoError(t, audit.Explains(r, got.Received))
+	require.NoError(t, audit.CheckReceived(r, got.Received))
 }
 
 func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
@@ -202,8 +202,8 @@ func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
 // A node takes its flags from the command line, then the environment, then a file.
 func TestFlagsComeFromTheEnvironmentAndAFile(t *testing.T) {
 	config := jobFile(t, "listen: 127.0.0.1:0\nname: from-file\n")
-	require.Contains(t, start(t, "gate", "--config", config).said, "gate from-file listens on 127.0.0.1:")
+	require.Contains(t, start(t, "gate", "--config", config).firstLine, "gate from-file listens on 127.0.0.1:")
 	t.Setenv("WINDTUNNEL_NAME", "from-env")
-	require.Contains(t, start(t, "gate", "--config", config).said, "gate from-env listens on")
-	require.Contains(t, start(t, "gate", "--config", config, "--name", "asked").said, "gate asked listens on")
+	require.Contains(t, start(t, "gate", "--config", config).firstLine, "gate from-env listens on")
+	require.Contains(t, start(t, "gate", "--config", config, "--name", "asked").firstLine, "gate asked listens on")
 }

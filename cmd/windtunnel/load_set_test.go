@@ -47,16 +47,16 @@ func TestARunningJobIsChanged(t *testing.T) {
 	defer target.Close()
 	out := filepath.Join(t.TempDir(), "results.json")
 	run := start(t, "run", jobFile(t, strings.Replace(changedJob, "TARGET", target.URL, 1)), "--web", "0", "--out", out)
-	site := strings.TrimSpace(strings.TrimPrefix(run.said, "see "))
-	job := run.next(t, `job (\w+) `)
-	run.next(t, `(sent)`)
+	site := strings.TrimSpace(strings.TrimPrefix(run.firstLine, "see "))
+	job := run.awaitMatch(t, `job (\w+) `)
+	run.awaitMatch(t, `(sent)`)
 
 	answer, err := http.PostForm(site+"change", url.Values{"action": {"pause"}}) //nolint:noctx // it has a timeout
 	require.NoError(t, err)
 	text, _ := io.ReadAll(answer.Body)
 	answer.Body.Close()
 	require.Contains(t, string(text), "open, users: paused at ")
-	run.next(t, `(paused at)`)
+	run.awaitMatch(t, `(paused at)`)
 	require.Contains(t, get(t, site), `<span class="badge warn">paused</span>`)
 
 	for _, c := range []struct {
@@ -82,7 +82,7 @@ func TestARunningJobIsChanged(t *testing.T) {
 	}
 	code, said, problems := windtunnel(t, "cancel", job)
 	require.Zero(t, code, "%s%s", said, problems)
-	run.next(t, `changed +(open, users: paused at)`)
+	run.awaitMatch(t, `changed +(open, users: paused at)`)
 	_ = run.Wait()
 
 	r := readResults(t, out)

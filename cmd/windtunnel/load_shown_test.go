@@ -13,9 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// shown is a windtunnel process that prints the progress of a load job, with its output so far, which a test can
-// follow.
-type shown struct {
+// runningCommand is a windtunnel process that prints the progress of a load job, with its output so far, which a test
+// can follow.
+type runningCommand struct {
 	*exec.Cmd
 	t        *testing.T
 	stdout   io.ReadCloser
@@ -24,10 +24,10 @@ type shown struct {
 	problems bytes.Buffer // stderr
 }
 
-// show starts a command that shows a job.
-func show(t *testing.T, args ...string) *shown {
+// startCommand starts a command that shows a job.
+func startCommand(t *testing.T, args ...string) *runningCommand {
 	t.Helper()
-	s := &shown{Cmd: command(t, args...), t: t}
+	s := &runningCommand{Cmd: command(t, args...), t: t}
 	s.Stderr = &s.problems
 	stdout, err := s.StdoutPipe()
 	require.NoError(t, err)
@@ -38,7 +38,7 @@ func show(t *testing.T, args ...string) *shown {
 }
 
 // until reads until a line matches, and returns its submatches.
-func (s *shown) until(pattern string) []string {
+func (s *runningCommand) until(pattern string) []string {
 	s.t.Helper()
 	wanted := regexp.MustCompile(pattern)
 	for s.lines.Scan() {
@@ -54,11 +54,11 @@ func (s *shown) until(pattern string) []string {
 }
 
 // job returns the job's id, which is printed first.
-func (s *shown) job() string { return s.until(`^(?:job )?(j[0-9a-z]+)(?: |$)`)[1] }
+func (s *runningCommand) job() string { return s.until(`^(?:job )?(j[0-9a-z]+)(?: |$)`)[1] }
 
-// elapsed reads until a line shows requests at atLeast seconds of the job's time, or later, and returns that time. The
-// first line may come before the first request.
-func (s *shown) elapsed(atLeast float64) float64 {
+// awaitElapsed reads until a line shows requests at atLeast seconds of the job's time, or later, and returns that time.
+// The first line may come before the first request.
+func (s *runningCommand) awaitElapsed(atLeast float64) float64 {
 	s.t.Helper()
 	for {
 		at, err := strconv.ParseFloat(s.until(`^ *([0-9.]+)s +[1-9]\d* of \d+`)[1], 64)
@@ -70,7 +70,7 @@ func (s *shown) elapsed(atLeast float64) float64 {
 }
 
 // end reads to the end and returns the exit code and the whole output.
-func (s *shown) end() (code int, output string) {
+func (s *runningCommand) end() (code int, output string) {
 	for s.lines.Scan() {
 		s.said = append(s.said, s.lines.Text())
 	}

@@ -19,9 +19,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// witness is a target server that logs every request and its response. The results of a load test must agree with that
-// log.
-type witness struct {
+// loggingTarget is a target server that logs every request and its response. The results of a load test must agree with
+// that log.
+type loggingTarget struct {
 	*httptest.Server
 	mu       sync.Mutex
 	received int
@@ -29,10 +29,10 @@ type witness struct {
 	byStatus map[int]int // 0: the client went away before the response
 }
 
-// newWitness starts a server. answer returns the status of the response to request n, from 1, or waits until the client
-// has gone away and returns 0.
-func newWitness(t *testing.T, answer func(n int, r *http.Request) (status int)) *witness {
-	w := &witness{byPath: map[string]int{}, byStatus: map[int]int{}}
+// newLoggingTarget starts a server. answer returns the status of the response to request n, from 1, or waits until the
+// client has gone away and returns 0.
+func newLoggingTarget(t *testing.T, answer func(n int, r *http.Request) (status int)) *loggingTarget {
+	w := &loggingTarget{byPath: map[string]int{}, byStatus: map[int]int{}}
 	w.Server = httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		w.mu.Lock()
 		w.received++
@@ -51,8 +51,8 @@ func newWitness(t *testing.T, answer func(n int, r *http.Request) (status int)) 
 	return w
 }
 
-// truth is a test case: a load test, and what is expected of it in addition to agreeing with the log of its target.
-type truth struct {
+// truthCase is a test case: a load test, and what is expected of it in addition to agreeing with the log of its target.
+type truthCase struct {
 	name       string
 	job        string
 	require    string                                  // thresholds
@@ -71,9 +71,9 @@ const steps = `steps: [{name: list, http: {url: /list}, pause: 200ms}, {name: ca
 // shop is the field paths of a test case for the workflow "buy" with these steps.
 var shop = map[string]string{"/list": "buy/list", "/cart": "buy/cart", "/pay": "buy/pay"}
 
-// truths returns all test cases.
-func truths() []truth {
-	return append(troubles(), []truth{
+// truthCases returns all test cases.
+func truthCases() []truthCase {
+	return append(slowTargetCases(), []truthCase{
 		{
 			name: "a single request", planned: 50, paths: map[string]string{"/": "home"},
 			job: `workflows: [{name: home, rate: 100/s, duration: 500ms, http: {url: /}}]`,
@@ -107,9 +107,9 @@ func truths() []truth {
 	}...)
 }
 
-// troubles returns load tests in which some requests get a late response, or none.
-func troubles() []truth {
-	return []truth{
+// slowTargetCases returns load tests in which some requests get a late response, or none.
+func slowTargetCases() []truthCase {
+	return []truthCase{
 		{
 			name: "a slow target", planned: 40, paths: map[string]string{"/": "home"},
 			job: `workflows: [{name: home, rate: 40/s, duration: 1s, http: {url: /}}]`,
@@ -155,13 +155,13 @@ func troubles() []truth {
 // that it has sent.
 func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 	t.Parallel()
-	for _, c := range truths() {
+	for _, c := range truthCases() {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			if c.answer == nil {
 				c.answer = func(int, *http.Request) int { return http.StatusOK }
 			}
-			server := newWitness(t, c.answer)
+			server := newLoggingTarget(t, c.answer)
 			folder := t.TempDir()
 			out, table := filepath.Join(folder, "results.json"), filepath.Join(folder, "table.csv")
 			// On a busy machine, requests are sent late. This test must not fail because of that.
@@ -195,7 +195,7 @@ func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 				require.EqualValues(t, server.byPath[path], parts[part], part)
 			}
 			agreesWithTable(t, r, table)
-			explains(t, r, server)
+			checkDetails(t, r, server)
 			agreesWithSamples(t, r, samplesFile)
 			if c.also != nil {
 				c.also(t, r)
@@ -204,9 +204,9 @@ func TestEveryNumberAgreesWithTheLogOfTheTarget(t *testing.T) {
 	}
 }
 
-// explains checks that failures are shown with the responses that the target sent, and that the phases of the requests
-// add up to their response times.
-func explains(t *testing.T, r *results.Document, server *witness) {
+// checkDetails checks that failures are shown with the responses that the target sent, and that the phases of the
+// requests add up to their response times.
+func checkDetails(t *testing.T, r *results.Document, server *loggingTarget) {
 	t.Helper()
 	require.Equal(t, r.Failed > 0, len(r.Failures) > 0)
 	for _, f := range r.Failures {

@@ -23,7 +23,7 @@ func TestPagesOfGatesSayWhatHappens(t *testing.T) {
 	t.Parallel()
 	b, found := browser.Find()
 	need.Installed(t, "Chromium", found)
-	ctx, cancel := context.WithTimeout(t.Context(), bound)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	window, err := b.Start(ctx)
 	require.NoError(t, err)
@@ -38,17 +38,17 @@ func TestPagesOfGatesSayWhatHappens(t *testing.T) {
 		t.Helper()
 		require.NoError(t, tab.Await(fmt.Sprintf("new RegExp(%q, 'si').test(document.body.innerText)", pattern)))
 		if need.Record() != "" {
-			require.NoError(t, tab.Picture(filepath.Join(need.Record(), picture+".png")))
+			require.NoError(t, tab.Screenshot(filepath.Join(need.Record(), picture+".png")))
 		}
 	}
 	ledger := "--ledger=etcd://" + strings.Join(startEtcd(t, 1).Endpoints(), ",") + "/windtunnel"
 	f := &fleet{t: t, nodes: map[string]*process{}}
-	first := f.startViewedGate("g1", ledger, "--name=g1", "--lease=15s")
+	first := f.startGateWithPages("g1", ledger, "--name=g1", "--lease=15s")
 	firstList := open(first, 1280)
 	shows(firstList, "No job yet", "empty")
-	second := f.startViewedGate("g2", ledger, "--name=g2", "--lease=15s")
+	second := f.startGateWithPages("g2", ledger, "--name=g2", "--lease=15s")
 	gates := "--gate=" + f.nodes["g1"].address + "," + f.nodes["g2"].address
-	f.start("dc", patience("manager", "--datacenter=dc", "--listen=127.0.0.1:0", "--gate-timeout=2m", gates)...)
+	f.start("dc", withTestTimings("manager", "--datacenter=dc", "--listen=127.0.0.1:0", "--gate-timeout=2m", gates)...)
 	f.startWorker("dc", "w")
 	// viewedJob is the template of a job file, and viewedTarget starts the HTTP server that gets the load.
 	code, id, problems := windtunnel(t, "run", gates, "--detach",

@@ -71,8 +71,8 @@ func viewedTarget(t *testing.T, acts map[string]chan func()) string {
 	return target.URL
 }
 
-// startViewedGate starts a gate with pages, and returns their URL.
-func (f *fleet) startViewedGate(name string, args ...string) (site string) {
+// startGateWithPages starts a gate with pages, and returns their URL.
+func (f *fleet) startGateWithPages(name string, args ...string) (site string) {
 	f.start(name, append([]string{"gate", "--listen", "127.0.0.1:0", "--web", "127.0.0.1:0"}, args...)...)
 	return f.nodes[name].site(f.t)
 }
@@ -89,7 +89,7 @@ func TestAllViewsShowTheSameFiguresAndVerdict(t *testing.T) {
 	t.Parallel()
 	acts := map[string]chan func(){"interrupted": make(chan func(), 1), "incomplete": make(chan func(), 1)}
 	target, f := viewedTarget(t, acts), &fleet{t: t, nodes: map[string]*process{}}
-	site := f.startViewedGate("gate", "--results", t.TempDir())
+	site := f.startGateWithPages("gate", "--results", t.TempDir())
 	runs := []struct {
 		name, threshold, duration, verdict string
 		code                               int
@@ -117,7 +117,7 @@ func TestAllViewsShowTheSameFiguresAndVerdict(t *testing.T) {
 	acts["incomplete"] <- func() { _ = worker.Kill() }
 	for _, r := range runs {
 		t.Run(r.name, func(t *testing.T) {
-			require.Equal(t, r.code, r.client.end(), r.client.output)
+			require.Equal(t, r.code, r.client.awaitExit(), r.client.output)
 			d := r.client.resultsOf(t)
 			require.Less(t, d.Measured.Failed, d.Failed, "a view that counts the warm-up is wrong")
 			v := viewCheck{t: t, verdict: r.verdict, document: d, gate: f.nodes["gate"].address}
@@ -239,7 +239,7 @@ func (v viewCheck) checkGate(site string) {
 	job := v.document.Job
 	until := func(url, text string) (page string) {
 		for begun := time.Now(); !regexp.MustCompile(text).MatchString(page); time.Sleep(100 * time.Millisecond) {
-			require.Less(v.t, time.Since(begun), bound, page)
+			require.Less(v.t, time.Since(begun), testTimeout, page)
 			page = get(v.t, url)
 		}
 		return page

@@ -39,8 +39,8 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	up := start(t, "up", "--listen", "127.0.0.1:0", "--web", "127.0.0.1:0")
-	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.said)[1]
-	site := up.next(t, `see (http://\S+)/`)
+	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.firstLine)[1]
+	site := up.awaitMatch(t, `see (http://\S+)/`)
 	require.Contains(t, get(t, site), "No job yet")
 
 	job := strings.Replace(shortJob, "name: short", `name: "<i>short</i>"`, 1)
@@ -83,7 +83,7 @@ func TestClusterCanBeWatchedInABrowser(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, mistakes)
 	if runtime.GOOS != "windows" { // Windows has no SIGTERM.
-		require.Zero(t, up.stop(), up.problems)
+		require.Zero(t, up.stop(), up.stderrText)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestRunCanBeWatchedInABrowser(t *testing.T) {
 	defer unblock()
 	job := strings.NewReplacer("builtin", target.URL, "timeout: 20s", "timeout: 5m").Replace(shortJob)
 	run := start(t, "run", jobFile(t, job), "--web", "127.0.0.1:0")
-	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.said)[1]
+	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.firstLine)[1]
 	require.Contains(t, get(t, site), "short")
 	until := func(text string) (content string) {
 		for !strings.Contains(content, text) {
@@ -117,7 +117,7 @@ func TestPagesRefuseAForeignHostHeader(t *testing.T) {
 	t.Parallel()
 	job := strings.Replace(shortJob, "duration: 2s", "duration: 10m", 1)
 	run := start(t, "run", jobFile(t, job), "--web", "127.0.0.1:0")
-	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.said)[1]
+	site := regexp.MustCompile(`see (http://\S+)/`).FindStringSubmatch(run.firstLine)[1]
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, site, http.NoBody)
 	require.NoError(t, err)
 	request.Host = "shop.example"

@@ -128,17 +128,17 @@ func main() {
 	leftovers.RunGuardIfAsked()
 	c := console.Standard()
 	sweep := leftovers.Track() // sweep removes the temporary folders that remain.
-	code := codeOf(func() int { return execute(c, os.Args[1:]) })
+	code := exitCodeOf(func() int { return execute(c, os.Args[1:]) })
 	for _, left := range sweep() {
 		(&console.Console{Err: os.Stderr}).Problem(left) // The output queue of c has ended.
 	}
 	os.Exit(code)
 }
 
-// codeOf runs a command and returns its exit code. It uses a new goroutine, because a gate, manager or worker that
+// exitCodeOf runs a command and returns its exit code. It uses a new goroutine, because a gate, manager or worker that
 // crashes ends the goroutines that wait for it, and the main goroutine must survive. The node's log has the reason for
 // the crash.
-func codeOf(command func() int) int {
+func exitCodeOf(command func() int) int {
 	code := make(chan int, 1)
 	go func() {
 		ended := exitcode.Crashed

@@ -23,7 +23,7 @@ func TestAPanicPrintsItsStackAndHasAnExitCodeOfItsOwn(t *testing.T) {
 	require.Equal(t, exitcode.Crashed, execute(c, []string{"scenarios"}))
 	require.Contains(t, problems.String(), "internal error: a mistake")
 	require.Contains(t, problems.String(), "main_test.go", "the stack begins where it panicked")
-	require.Equal(t, exitcode.Crashed, codeOf(func() int {
+	require.Equal(t, exitcode.Crashed, exitCodeOf(func() int {
 		runtime.Goexit()
 		return exitcode.OK
 	}), "a command whose goroutine exits, as in a crash of its node, counts as crashed")
@@ -39,7 +39,7 @@ func TestHelpAndVersionSucceed(t *testing.T) {
 }
 
 func TestHelpNamesValuesAndNotTheirGoTypes(t *testing.T) {
-	for command := range commandLine(t) {
+	for command := range flagsByCommand(t) {
 		var out bytes.Buffer
 		c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: &out, Err: &out}
 		require.Equal(t, exitcode.OK, execute(c, []string{command, "--help"}), command)

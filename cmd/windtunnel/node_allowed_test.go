@@ -17,7 +17,7 @@ func TestAJobAtATargetThatIsNotAllowedIsRefusedBeforeAnythingIsSent(t *testing.T
 	defer target.Close()
 	up := start(t, "up", "--listen", "127.0.0.1:0", "--datacenters", "dc", "--workers", "1", "--allow-targets", "::1")
 	// up.said is the first line of the command's output.
-	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.said)[1]
+	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.firstLine)[1]
 	code, out, problems := windtunnel(t, "run", target.URL, "--rate", "50/s", "--for", "200ms", "--gate", gate)
 	require.Equal(t, 4, code, problems)
 	require.Contains(t, out, "the target 127.0.0.1 is not allowed: the worker's --allow-targets does not list it")

@@ -44,8 +44,8 @@ func (s *secureCluster) token(role, name string) string {
 	return path
 }
 
-// lists checks what a client sees in the list of jobs.
-func (s *secureCluster) lists(client, want string) {
+// requireListed checks what a client sees in the list of jobs.
+func (s *secureCluster) requireListed(client, want string) {
 	s.t.Helper()
 	code, out, problems := windtunnel(s.t, "list", "--gate", s.gate.address, "--join", client)
 	require.Zero(s.t, code, problems)
@@ -59,7 +59,7 @@ func startSecureCluster(t *testing.T) *secureCluster {
 	}
 	s.gate = start(t, "gate", "--listen", "127.0.0.1:0", "--authority", s.authority, "--decisions", s.decisions,
 		"--web", "127.0.0.1:0", "--open-pages")
-	s.site = s.gate.next(t, `see (http://\S+)/`)
+	s.site = s.gate.awaitMatch(t, `see (http://\S+)/`)
 	s.manager = start(t, "manager", "--datacenter", "dc", "--listen", "127.0.0.1:0", "--gate", s.gate.address,
 		"--join", "@"+s.token("manager", ""))
 	start(t, "worker", "--name", "w", "--manager", s.manager.address, "--join", "@"+s.token("worker", ""))
@@ -92,7 +92,7 @@ workflows: [{name: request, rate: 50/s, duration: 200ms, http: {url: /}}]
 
 	stranger := start(t, "gate", "--listen", "127.0.0.1:0", "--authority", filepath.Join(t.TempDir(), "other"),
 		"--web", "127.0.0.1:0")
-	closed, err := http.Get(stranger.next(t, `see (http://\S+)`))
+	closed, err := http.Get(stranger.awaitMatch(t, `see (http://\S+)`))
 	require.NoError(t, err)
 	require.NoError(t, closed.Body.Close())
 	require.Equal(t, http.StatusForbidden, closed.StatusCode)
@@ -104,8 +104,8 @@ workflows: [{name: request, rate: 50/s, duration: 200ms, http: {url: /}}]
 	status := []string{"status", job, "--gate", s.gate.address}
 	code, _, problems = windtunnel(t, append(status, "--join", ann)...)
 	require.Zero(t, code, problems)
-	s.lists(ann, job)
-	s.lists(ben, "no jobs")
+	s.requireListed(ann, job)
+	s.requireListed(ben, "no jobs")
 	toStranger := []string{"status", job, "--join", ann, "--gate", stranger.address}
 	toManager := []string{"status", job, "--join", ann, "--gate", s.manager.address}
 	for want, args := range map[string][]string{
@@ -125,7 +125,7 @@ workflows: [{name: request, rate: 50/s, duration: 200ms, http: {url: /}}]
 	}
 	require.EqualValues(t, 2*10, received.Load(), "only ann's jobs were run")
 
-	found := s.logged()
+	found := s.loggedDecisions()
 	for _, want := range []string{
 		"manager manager-dc: get a certificate allowed", "worker w: get a certificate allowed",
 		"client ann: job.submit " + job + " allowed", "client ben: job.status " + job + " refused",
@@ -135,8 +135,8 @@ workflows: [{name: request, rate: 50/s, duration: 200ms, http: {url: /}}]
 	}
 }
 
-// logged returns the gate's decisions.
-func (s *secureCluster) logged() (found []string) {
+// loggedDecisions returns the gate's decisions.
+func (s *secureCluster) loggedDecisions() (found []string) {
 	logged, err := os.ReadFile(s.decisions)
 	require.NoError(s.t, err)
 	for line := range strings.Lines(string(logged)) {

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 )
 
-// accepted checks that the arguments parse as a windtunnel command line, without running the command.
-func accepted(t *testing.T, file string, args []string) {
+// requireValidArgs checks that the arguments parse as a windtunnel command line, without running the command.
+func requireValidArgs(t *testing.T, file string, args []string) {
 	t.Helper()
 	c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: io.Discard, Err: io.Discard}
 	parsed, code, err := parse(c, args)
@@ -35,7 +35,7 @@ func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 			var root yaml.Node
 			require.NoError(t, yaml.Unmarshal([]byte(document), &root), name)
 			for _, args := range argumentsIn(&root) {
-				accepted(t, name, args)
+				requireValidArgs(t, name, args)
 				if slices.Contains([]string{"gate", "manager", "worker", "run"}, args[0]) {
 					hasToken := slices.Contains(args, "--join") || strings.Contains(document, "name: WINDTUNNEL_JOIN")
 					require.True(t, hasToken || slices.Contains(args, "--authority"), "%s has no certificate", args)
@@ -53,7 +53,7 @@ func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 		commands := regexp.MustCompile(`(?m)^ +(?:- )?(?:run: )?windtunnel ([^&\n]*)`).FindAllStringSubmatch(text, -1)
 		require.Len(t, commands, number, name)
 		for _, command := range commands {
-			accepted(t, name, strings.Fields(command[1]))
+			requireValidArgs(t, name, strings.Fields(command[1]))
 		}
 	}
 	units, err := filepath.Glob(filepath.Join(deploy, "systemd", "*.service"))
@@ -74,7 +74,7 @@ func TestDeploymentFilesUseTheCommandLine(t *testing.T) {
 		}
 		path := filepath.Join(t.TempDir(), "node.yaml")
 		require.NoError(t, os.WriteFile(path, config, 0o600))
-		accepted(t, unit, append(strings.Fields(string(start[1])), "--config", path))
+		requireValidArgs(t, unit, append(strings.Fields(string(start[1])), "--config", path))
 	}
 }
 

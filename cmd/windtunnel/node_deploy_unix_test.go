@@ -40,6 +40,6 @@ func TestSystemdRestartsANodeThatHasCrashed(t *testing.T) {
 		}()
 		p.await(t, regexp.MustCompile("listens on"))
 		require.NoError(t, p.Process.Signal(syscall.SIGQUIT)) // the runtime ends as after a fatal error
-		require.NotContains(t, setting("RestartPreventExitStatus"), strconv.Itoa(p.end()))
+		require.NotContains(t, setting("RestartPreventExitStatus"), strconv.Itoa(p.awaitExit()))
 	}
 }

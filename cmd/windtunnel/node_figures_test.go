@@ -25,8 +25,8 @@ import (
 // figureRounds is how often each figure is measured. These tests log timings for the documentation.
 const figureRounds = 3
 
-// observed is how long a client is watched after a node is killed: longer than any failover takes.
-const observed = 45 * time.Second
+// watchAfterKill is how long a client is watched after a node is killed: longer than any failover takes.
+const watchAfterKill = 45 * time.Second
 
 // TestFiguresOfTakeovers measures how long a client sees no new requests when the leading gate, the leading manager or
 // the only worker of a job is killed. All timeouts have their defaults.
@@ -73,10 +73,10 @@ func takeover(t *testing.T, role string) time.Duration {
 	}
 	work("worker-1")
 	target := newCountingTarget(t)
-	submitted := show(t, "run", jobFile(t, strings.ReplaceAll(takeoverJob, "%s", target.URL)), "--gate", at, "--detach")
+	submitted := startCommand(t, "run", jobFile(t, strings.ReplaceAll(takeoverJob, "%s", target.URL)), "--gate", at, "--detach")
 	job := submitted.job()
 	submitted.end()
-	target.more(t, 100)
+	target.awaitRequests(t, 100)
 	work("worker-2") // has a free core
 	victim := nodes[role+"-1"]
 	if role == "gate" {
@@ -119,7 +119,7 @@ func maxStandstill(t *testing.T, gates, job string, kill func()) time.Duration {
 	mu.Unlock()
 	killed := time.Now()
 	kill()
-	time.Sleep(observed)
+	time.Sleep(watchAfterKill)
 	mu.Lock()
 	defer mu.Unlock()
 	require.Greater(t, end, killed)
@@ -171,13 +171,13 @@ func processorTimes(t *testing.T, place []string) (gate, others time.Duration) {
 	f.start("worker", "worker", "--name", "w", "--cores", "2", "--manager", f.nodes["dc-a"].address)
 	job := jobFile(t, fmt.Sprintf(costJob, f.target.URL))
 	run := f.run("run", job, "--gate", f.nodes["gate"].address, "--out", "results.json")
-	run.end()
+	run.awaitExit()
 	require.Equal(t, "COMPLETED", run.resultsOf(t).State, run.output)
 	others = run.ProcessState.UserTime() + run.ProcessState.SystemTime()
 	for _, name := range []string{"worker", "dc-a", "gate"} {
 		p := f.nodes[name]
 		require.NoError(t, p.Process.Signal(syscall.SIGTERM))
-		p.end()
+		p.awaitExit()
 		took := p.ProcessState.UserTime() + p.ProcessState.SystemTime()
 		if name == "gate" {
 			gate = took

@@ -40,18 +40,18 @@ type process struct {
 	ended   chan struct{}
 }
 
-// bound is how long a process may run before it is killed, and how long a test waits for requests. It is far longer
-// than any test takes.
-const bound = 5 * time.Minute
+// testTimeout is how long a process may run before it is killed, and how long a test waits for requests. It is far
+// longer than any test takes.
+const testTimeout = 5 * time.Minute
 
 // startManager starts the manager of a datacenter. The function patience adds flags for fast heartbeats and shutdown.
 func (f *fleet) startManager(dc, listen string) {
-	f.start(dc, patience("manager", "--datacenter", dc, "--listen", listen,
+	f.start(dc, withTestTimings("manager", "--datacenter", dc, "--listen", listen,
 		"--gate", f.nodes["gate"].address)...)
 }
 
 func (f *fleet) startWorker(dc, name string) {
-	f.start(name, patience("worker", "--name", name, "--manager", f.nodes[dc].address)...)
+	f.start(name, withTestTimings("worker", "--name", name, "--manager", f.nodes[dc].address)...)
 }
 
 // start starts a node, and returns when it listens.
@@ -80,7 +80,7 @@ func (f *fleet) run(args ...string) *process {
 	}
 	require.NoError(f.t, p.Start())
 	p.started = time.Now()
-	killed := time.AfterFunc(bound, func() { _ = p.Process.Kill() })
+	killed := time.AfterFunc(testTimeout, func() { _ = p.Process.Kill() })
 	go func() {
 		_ = p.Wait()
 		killed.Stop()
@@ -114,8 +114,8 @@ func (f *fleet) restart(name string) {
 	f.start(name, args...)
 }
 
-// end waits for the process and returns its exit code, -1 if it did not end by itself.
-func (p *process) end() int {
+// awaitExit waits for the process and returns its exit code, -1 if it did not end by itself.
+func (p *process) awaitExit() int {
 	<-p.ended
 	return p.ProcessState.ExitCode()
 }
@@ -123,7 +123,7 @@ func (p *process) end() int {
 // interrupt sends SIGINT, as Ctrl-C does, and returns the exit code.
 func (p *process) interrupt() int {
 	_ = p.Process.Signal(syscall.SIGINT)
-	return p.end()
+	return p.awaitExit()
 }
 
 // transcript records what a process writes. line is closed after the first complete line of its standard output.
@@ -220,8 +220,8 @@ func (c *countingTarget) total() uint64 {
 	return c.received
 }
 
-// more waits until n more requests have arrived. It stops waiting if the given client has ended.
-func (c *countingTarget) more(t *testing.T, n uint64, client ...*process) {
+// awaitRequests waits until n more requests have arrived. It stops waiting if the given client has ended.
+func (c *countingTarget) awaitRequests(t *testing.T, n uint64, client ...*process) {
 	t.Helper()
 	var ended chan struct{}
 	if len(client) > 0 {
@@ -232,7 +232,7 @@ func (c *countingTarget) more(t *testing.T, n uint64, client ...*process) {
 	wanted := c.received + n
 	c.waiters[wanted] = waiter
 	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(t.Context(), bound)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	select {
 	case <-waiter:
@@ -246,11 +246,13 @@ func (c *countingTarget) more(t *testing.T, n uint64, client ...*process) {
 	}
 }
 
-// showsProgress waits until a run has shown requests, or has ended.
-func (p *process) showsProgress() { p.writes(regexp.MustCompile(`(?m)^ *[0-9.]+s +[1-9]\d* of \d+`)) }
+// awaitProgress waits until a run has shown requests, or has ended.
+func (p *process) awaitProgress() {
+	p.awaitOutput(regexp.MustCompile(`(?m)^ *[0-9.]+s +[1-9]\d* of \d+`))
+}
 
-// writes waits until the output of a process matches. It returns false if the process has ended without that.
-func (p *process) writes(text *regexp.Regexp) bool {
+// awaitOutput waits until the output of a process matches. It returns false if the process has ended without that.
+func (p *process) awaitOutput(text *regexp.Regexp) bool {
 	for {
 		p.output.mu.Lock()
 		written, more := text.Match(p.output.text.Bytes()), p.output.more
@@ -269,7 +271,7 @@ func (p *process) writes(text *regexp.Regexp) bool {
 // await is like writes, but fails the test.
 func (p *process) await(t *testing.T, text *regexp.Regexp) {
 	t.Helper()
-	require.True(t, p.writes(text), "%v has ended without %q", p.Args[1:], text)
+	require.True(t, p.awaitOutput(text), "%v has ended without %q", p.Args[1:], text)
 }
 
 // resultsOf reads the results.json that a run wrote into its folder.

@@ -29,7 +29,7 @@ func startEtcd(t *testing.T, members int, flags ...string) *etcdcluster.Cluster 
 func leaderOf(t *testing.T, gates []string, job string) string {
 	t.Helper()
 	var leaders, answers []string
-	for begun := time.Now(); time.Since(begun) < bound; {
+	for begun := time.Now(); time.Since(begun) < testTimeout; {
 		leaders, answers = nil, nil
 		others := 0
 		for _, gate := range gates {

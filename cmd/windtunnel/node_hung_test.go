@@ -41,7 +41,7 @@ func TestAHungPeerBlocksNoRoleAndNoCommand(t *testing.T) {
 	}
 
 	run := client(gates, "run", f.target.URL, "--rate", "10/s", "--for", "1h")
-	f.target.more(t, 1, run)
+	f.target.awaitRequests(t, 1, run)
 	id := regexp.MustCompile(`job (j[0-9a-z]+)\W`)
 	run.await(t, id)
 	job := id.FindStringSubmatch(run.output.String())[1]
@@ -50,10 +50,10 @@ func TestAHungPeerBlocksNoRoleAndNoCommand(t *testing.T) {
 		client(gates, "list"), client(gates, "status", job), client(gates, "set", job, "--rate", "5/s"),
 		client(gates, "results"), client(hungPeer(t)+","+gates, "status", job),
 	} {
-		require.Zero(t, p.end(), "%v", p.Args)
+		require.Zero(t, p.awaitExit(), "%v", p.Args)
 	}
-	follow.showsProgress()
-	require.Zero(t, client(gates, "cancel", job).end())
-	require.Equal(t, exitcode.Cancelled, run.end())
-	require.Equal(t, exitcode.Cancelled, follow.end())
+	follow.awaitProgress()
+	require.Zero(t, client(gates, "cancel", job).awaitExit())
+	require.Equal(t, exitcode.Cancelled, run.awaitExit())
+	require.Equal(t, exitcode.Cancelled, follow.awaitExit())
 }

@@ -42,7 +42,7 @@ func TestALedgerOfTheReleasedVersionIsRead(t *testing.T) {
 		"2 jobs that continue, 2 that have ended",
 		"1 jobs that continue, 3 that have ended", // the deadline of one job has passed since it was stored
 		"0 jobs that continue, 4 that have ended",
-	}, gate.next(t, `^found in .*: (.*)`))
+	}, gate.awaitMatch(t, `^found in .*: (.*)`))
 	for _, action := range []string{"inspect", "compact"} {
 		code, _, problems := windtunnel(t, "ledger", action, data)
 		require.Equal(t, exitcode.NotStarted, code)

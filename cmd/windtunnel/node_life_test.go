@@ -35,19 +35,19 @@ func TestRealProcessesAreReplacedUnderLoad(t *testing.T) {
 	f.startWorker("dc-a", "w2")
 	file := jobFile(t, fmt.Sprintf(endlessLoad, f.target.URL))
 	job := f.run("run", file, "--gate", f.nodes["gate"].address, "--out", "results.json")
-	job.showsProgress()
+	job.awaitProgress()
 	for _, name := range []string{"gate", "dc-a"} {
 		f.kill(name)
 		f.restart(name)
-		f.target.more(t, 100, job) // waits for 100 more requests
+		f.target.awaitRequests(t, 100, job) // waits for 100 more requests
 	}
 	f.startWorker("dc-a", "w3") // takes over the load of w1
 	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGCONT, syscall.SIGTERM} {
 		require.NoError(t, f.nodes["w1"].Process.Signal(signal))
-		f.target.more(t, 25, job)
+		f.target.awaitRequests(t, 25, job)
 	}
-	require.Zero(t, f.nodes["w1"].end(), f.nodes["w1"].output)
-	f.target.more(t, 100, job)
+	require.Zero(t, f.nodes["w1"].awaitExit(), f.nodes["w1"].output)
+	f.target.awaitRequests(t, 100, job)
 	require.Equal(t, exitcode.Cancelled, job.interrupt(), job.output)
 	r := job.resultsOf(t)
 	require.Equal(t, "CANCELLED", r.State, job.output)

@@ -42,12 +42,12 @@ func recoverFromAFullEtcd(r *trial) {
 	r.startOnEtcd(1, "--quota-backend-bytes", "8000000")
 	_, id := r.startLoad("running")
 	// Another program writes one key again and again, and nobody compacts the history.
-	r.do(`until etcdctl alarm list | grep -q NOSPACE; do
+	r.runScript(`until etcdctl alarm list | grep -q NOSPACE; do
 		head -c 1000000 /dev/zero | tr '\0' x | etcdctl put other || true
 	done`)
-	r.sees(r.nodes["gate"])
-	r.sees(r.nodes["gate"])
-	r.do(r.command())
+	r.awaitNextMessage(r.nodes["gate"])
+	r.awaitNextMessage(r.nodes["gate"])
+	r.runScript(r.command())
 	r.losesNothing(id, 0)
 }
 
@@ -57,15 +57,15 @@ func recoverFromNoMajority(r *trial) {
 	for _, m := range lost {
 		m.Kill()
 	}
-	r.sees(r.nodes["gate"])
+	r.awaitNextMessage(r.nodes["gate"])
 	r.start("other", append([]string{"gate", "--name", "other"}, r.nodes["gate"].Args[2:]...)...)
 	gates, noLeader := r.nodes["gate"].address+","+r.nodes["other"].address, r.message()
-	for tries := 1; !r.run("list", "--gate", gates).writes(noLeader); tries++ { // until the lease has ended
+	for tries := 1; !r.run("list", "--gate", gates).awaitOutput(noLeader); tries++ { // until the lease has ended
 		require.Less(r.t, tries, 30, "list never says %q", noLeader)
 		time.Sleep(time.Second)
 	}
 	r.kill("other") // the manager does not have the address of this gate
-	health, _ := r.try(r.command(), "ETCDCTL_DIAL_TIMEOUT=2s")
+	health, _ := r.tryScript(r.command(), "ETCDCTL_DIAL_TIMEOUT=2s")
 	unhealthy := r.message().String()
 	for _, m := range lost {
 		require.Regexp(r.t, m.Endpoint()+".* "+unhealthy, health)
@@ -81,26 +81,26 @@ func (r *trial) restoreEtcd(etcd *etcdcluster.Cluster) string {
 	for _, m := range etcd.Members {
 		m.Kill()
 		require.NoError(r.t, os.RemoveAll(m.DataDir()))
-		r.do(restore, m.Variables()...)
+		r.runScript(restore, m.Variables()...)
 	}
 	r.startMembers(etcd.Members)
 	drop := r.command()
-	if output, err := r.try(drop); err == nil {
+	if output, err := r.tryScript(drop); err == nil {
 		return output
 	}
-	return r.do(drop) // on a busy machine, an etcd that has just started may not respond in time
+	return r.runScript(drop) // on a busy machine, an etcd that has just started may not respond in time
 }
 
 func recoverFromALostMajority(r *trial) {
 	etcd := r.startOnEtcd(3)
 	ended, requests := r.completes(r.runJob("ended", "250ms", 1, 0))
 	running, id := r.startLoad("running")
-	r.do(`ETCDCTL_ENDPOINTS="$MEMBER" etcdctl get any`) // the member has all that was written before
+	r.runScript(`ETCDCTL_ENDPOINTS="$MEMBER" etcdctl get any`) // the member has all that was written before
 	for _, m := range etcd.Members[1:] {
 		m.Kill()
 	}
-	r.sees(r.nodes["gate"])
-	r.do(r.command())
+	r.awaitNextMessage(r.nodes["gate"])
+	r.runScript(r.command())
 	require.Contains(r.t, r.restoreEtcd(etcd), id)
 	r.restart("gate")
 	r.endWithoutTheirJobs(running)
@@ -110,9 +110,9 @@ func recoverFromALostMajority(r *trial) {
 
 func recoverFromALostEtcd(r *trial) {
 	etcd := r.startOnEtcd(1)
-	r.restores(func() { r.do(r.command()) }, func() string {
+	r.checkRestore(func() { r.runScript(r.command()) }, func() string {
 		etcd.Members[0].Kill()
-		r.sees(r.nodes["gate"])
+		r.awaitNextMessage(r.nodes["gate"])
 		return r.restoreEtcd(etcd)
 	})
 }

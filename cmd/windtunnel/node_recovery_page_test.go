@@ -146,8 +146,8 @@ func (r *trial) message() *regexp.Regexp {
 	return regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(text), "…", ".*"))
 }
 
-// sees waits until a process has written the next message of the row.
-func (r *trial) sees(p *process) {
+// awaitNextMessage waits until a process has written the next message of the row.
+func (r *trial) awaitNextMessage(p *process) {
 	r.t.Helper()
 	p.await(r.t, r.message())
 }
@@ -161,9 +161,9 @@ func (r *trial) command() string {
 	return script
 }
 
-// try runs a script. Its environment has only the variables of the page and the given variables.
-func (r *trial) try(script string, variables ...string) (output string, err error) {
-	ctx, cancel := context.WithTimeout(r.t.Context(), bound)
+// tryScript runs a script. Its environment has only the variables of the page and the given variables.
+func (r *trial) tryScript(script string, variables ...string) (output string, err error) {
+	ctx, cancel := context.WithTimeout(r.t.Context(), testTimeout)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "sh", "-euc", script)
 	shell.Dir, shell.Env, shell.WaitDelay = r.t.TempDir(), slices.Concat(r.variables, variables), time.Second
@@ -171,10 +171,10 @@ func (r *trial) try(script string, variables ...string) (output string, err erro
 	return string(text), err
 }
 
-// do runs a script that must succeed, and returns its output.
-func (r *trial) do(script string, variables ...string) string {
+// runScript runs a script that must succeed, and returns its output.
+func (r *trial) runScript(script string, variables ...string) string {
 	r.t.Helper()
-	output, err := r.try(script, variables...)
+	output, err := r.tryScript(script, variables...)
 	require.NoError(r.t, err, "%s: %s", script, output)
 	return output
 }

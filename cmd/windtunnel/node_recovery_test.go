@@ -33,7 +33,7 @@ func (r *trial) startCluster(gate ...string) {
 	r.start("gate", append([]string{"gate", "--listen", "127.0.0.1:0", "--retention", "1h"}, gate...)...)
 	r.set("WINDTUNNEL_GATE", r.nodes["gate"].address)
 	r.startManager("dc-a", "127.0.0.1:0")
-	r.start("worker", patience("worker", "--name", "w", "--cores", "2", "--manager", r.nodes["dc-a"].address)...)
+	r.start("worker", withTestTimings("worker", "--name", "w", "--cores", "2", "--manager", r.nodes["dc-a"].address)...)
 }
 
 const recoveryJob = `name: %s
@@ -60,14 +60,14 @@ func (r *trial) startJob(name string, cores int) (client *process, id string) {
 // startLoad is like startJob, and waits until the job sends load.
 func (r *trial) startLoad(name string) (client *process, id string) {
 	client, id = r.startJob(name, 1)
-	client.showsProgress()
+	client.awaitProgress()
 	return client, id
 }
 
 // completes waits for a client, and returns the id of its job, which must have sent requests.
 func (r *trial) completes(client *process) (id string, requests uint64) {
 	r.t.Helper()
-	client.end()
+	client.awaitExit()
 	result := client.resultsOf(r.t)
 	require.Equal(r.t, "COMPLETED", result.State)
 	require.NotZero(r.t, result.Requests)
@@ -88,15 +88,15 @@ func (r *trial) worksAgain() {
 // has received from it. others is the number of requests that other jobs have sent to the target.
 func (r *trial) losesNothing(id string, others uint64) {
 	r.t.Helper()
-	r.target.more(r.t, 10)
+	r.target.awaitRequests(r.t, 10)
 	cancel := r.run("cancel", id, "--gate", r.nodes["gate"].address)
-	for tries := 1; cancel.end() != 0; tries++ { // the gate may not lead yet
+	for tries := 1; cancel.awaitExit() != 0; tries++ { // the gate may not lead yet
 		require.Less(r.t, tries, 600, cancel.output)
 		time.Sleep(time.Second / 2)
 		cancel = r.run(cancel.Args[1:]...)
 	}
 	follow := r.run("follow", id, "--gate", r.nodes["gate"].address, "--out", "results.json")
-	require.Equal(r.t, exitcode.Cancelled, follow.end())
+	require.Equal(r.t, exitcode.Cancelled, follow.awaitExit())
 	result := follow.resultsOf(r.t)
 	require.Zero(r.t, result.Unknown) // requests with an unknown outcome
 	require.Equal(r.t, r.target.total(), result.Requests+others)
@@ -138,10 +138,10 @@ func recoverFromAFullDisk(r *trial) {
 	require.ErrorIs(r.t, os.WriteFile(old, make([]byte, 4<<20), 0o600), syscall.ENOSPC)
 	require.NoError(r.t, os.Chtimes(old, then, then))
 	large := r.runJob("large", "250ms", 1, 200<<10) // the ledger's file has no free pages for this job
-	r.sees(r.nodes["gate"])
-	r.sees(r.nodes["gate"])
-	r.sees(running)
-	r.do(r.command())
+	r.awaitNextMessage(r.nodes["gate"])
+	r.awaitNextMessage(r.nodes["gate"])
+	r.awaitNextMessage(running)
+	r.runScript(r.command())
 	_, requests := r.completes(large)
 	r.losesNothing(id, requests)
 }
@@ -153,9 +153,9 @@ func recoverFromADamagedFile(r *trial) {
 	r.kill("gate")
 	require.NoError(r.t, os.Truncate(filepath.Join(data, storage.FileName), int64(3*os.Getpagesize())))
 	refused := r.run(r.nodes["gate"].Args[1:]...)
-	require.Equal(r.t, exitcode.NotStarted, refused.end())
-	r.sees(refused)
-	r.do(r.command())
+	require.Equal(r.t, exitcode.NotStarted, refused.awaitExit())
+	r.awaitNextMessage(refused)
+	r.runScript(r.command())
 	r.restart("gate")
 	r.endWithoutTheirJobs(client)
 	r.worksAgain()
@@ -169,7 +169,7 @@ func (r *trial) endWithoutTheirJobs(clients ...*process) {
 	r.t.Helper()
 	message := r.message()
 	for _, client := range clients {
-		require.Equal(r.t, exitcode.Incomplete, client.end())
+		require.Equal(r.t, exitcode.Incomplete, client.awaitExit())
 		if time.Since(client.started) < clientGateTimeout { // on a busy machine, it may give up before a gate responds
 			client.await(r.t, message)
 		}
@@ -177,16 +177,16 @@ func (r *trial) endWithoutTheirJobs(clients ...*process) {
 	}
 }
 
-// restores simulates the loss of a ledger and restores it, with a job in each state. backup is called while two jobs
-// run and one waits. restore is called later, stops the gate, and returns what drop-unfinished has printed.
-func (r *trial) restores(backup func(), restore func() string) {
+// checkRestore simulates the loss of a ledger and restores it, with a job in each state. backup is called while two
+// jobs run and one waits. restore is called later, stops the gate, and returns what drop-unfinished has printed.
+func (r *trial) checkRestore(backup func(), restore func() string) {
 	ended, requests := r.completes(r.runJob("ended", "250ms", 1, 0))
 	running, _ := r.startLoad("running")
 	cancelled, _ := r.startLoad("cancelled")
 	waiting, _ := r.startJob("waiting", 1)
 	backup()
 	require.Equal(r.t, exitcode.Cancelled, cancelled.interrupt())
-	waiting.showsProgress()
+	waiting.awaitProgress()
 	later, _ := r.startJob("later", 1)
 
 	dropped := restore()
@@ -211,14 +211,14 @@ func recoverFromALostFile(r *trial) {
 	data := r.set("DATA", filepath.Join(r.t.TempDir(), "data"))
 	r.set("BACKUP", filepath.Join(r.t.TempDir(), "backup.db"))
 	r.startCluster("--data", data)
-	r.restores(func() {
+	r.checkRestore(func() {
 		r.stop("gate")
-		r.do(r.command())
+		r.runScript(r.command())
 		r.restart("gate")
 	}, func() string {
 		r.kill("gate")
 		require.NoError(r.t, os.RemoveAll(data))
-		return r.do(r.command())
+		return r.runScript(r.command())
 	})
 }
 
@@ -236,18 +236,18 @@ func recoverFromAnUnreadableJob(r *trial) {
 	require.NoError(r.t, file.Commit(r.t.Context(), token, []ledger.Change{change}))
 	require.NoError(r.t, file.Close())
 	r.restart("gate")
-	r.sees(r.nodes["gate"])
-	r.sees(client)
-	require.NotZero(r.t, client.end())
+	r.awaitNextMessage(r.nodes["gate"])
+	r.awaitNextMessage(client)
+	require.NotZero(r.t, client.awaitExit())
 	r.completes(r.runJob("other", "250ms", 1, 0))
 	script, answer := r.command(), r.message()
-	output, _ := r.try(script)
+	output, _ := r.tryScript(script)
 	require.Regexp(r.t, answer, output)
 	r.worksAgain()
 }
 
-// joins starts a manager with a token.
-func (r *trial) joins(token string) *process {
+// joinManager starts a manager with a token.
+func (r *trial) joinManager(token string) *process {
 	return r.run("manager", "--datacenter", "dc-a", "--listen", "127.0.0.1:0", "--gate", r.nodes["gate"].address,
 		"--join", "@"+token)
 }
@@ -270,20 +270,20 @@ func recoverFromAnExpiredToken(r *trial) {
 	authority := r.set("AUTHORITY", filepath.Join(r.t.TempDir(), "authority"))
 	token := r.set("TOKEN", r.tokenOf(authority, time.Now().AddDate(0, 0, -2)))
 	r.start("gate", "gate", "--listen", "127.0.0.1:0", "--authority", authority)
-	refused := r.joins(token)
-	require.Equal(r.t, exitcode.NotStarted, refused.end())
-	r.sees(refused)
-	r.do(r.command())
-	r.joins(token).await(r.t, connected)
+	refused := r.joinManager(token)
+	require.Equal(r.t, exitcode.NotStarted, refused.awaitExit())
+	r.awaitNextMessage(refused)
+	r.runScript(r.command())
+	r.joinManager(token).await(r.t, connected)
 }
 
 func recoverFromAnotherAuthority(r *trial) {
 	token := r.tokenOf(r.set("COPY", filepath.Join(r.t.TempDir(), "copy")), time.Now())
 	authority := r.set("AUTHORITY", filepath.Join(r.t.TempDir(), "authority"))
 	r.start("gate", "gate", "--listen", "127.0.0.1:0", "--authority", authority)
-	r.sees(r.joins(token))
+	r.awaitNextMessage(r.joinManager(token))
 	r.stop("gate")
-	r.do(r.command())
+	r.runScript(r.command())
 	r.restart("gate")
-	r.joins(token).await(r.t, connected)
+	r.joinManager(token).await(r.t, connected)
 }

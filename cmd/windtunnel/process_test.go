@@ -90,10 +90,10 @@ func windtunnel(t *testing.T, args ...string) (code int, out, problems string) {
 // node is a process that runs until it is stopped.
 type node struct {
 	*exec.Cmd
-	problems *bytes.Buffer // its standard error
-	said     string        // the first line that it has printed
-	lines    *bufio.Reader
-	address  string // where it listens, if its first line says so
+	stderrText *bytes.Buffer // its standard error
+	firstLine  string        // the first line that it has printed
+	lines      *bufio.Reader
+	address    string // where it listens, if its first line says so
 }
 
 var listensOn = regexp.MustCompile(`listens on (\S+?),? `)
@@ -102,22 +102,22 @@ var listensOn = regexp.MustCompile(`listens on (\S+?),? `)
 func start(t *testing.T, args ...string) *node {
 	t.Helper()
 	for tries := 1; ; tries++ {
-		n := &node{Cmd: command(t, args...), problems: &bytes.Buffer{}}
+		n := &node{Cmd: command(t, args...), stderrText: &bytes.Buffer{}}
 		// On Windows, a process that is killed while it starts a child leaves the child suspended, with the pipe open.
-		n.Stderr, n.WaitDelay = n.problems, time.Minute
+		n.Stderr, n.WaitDelay = n.stderrText, time.Minute
 		stdout, err := n.StdoutPipe()
 		require.NoError(t, err)
 		require.NoError(t, n.Start())
 		t.Cleanup(func() { _ = n.stop() })
 		n.lines = bufio.NewReader(stdout)
-		if n.said, err = n.lines.ReadString('\n'); err == nil {
-			if found := listensOn.FindStringSubmatch(strings.TrimSpace(n.said) + " "); found != nil {
+		if n.firstLine, err = n.lines.ReadString('\n'); err == nil {
+			if found := listensOn.FindStringSubmatch(strings.TrimSpace(n.firstLine) + " "); found != nil {
 				n.address = found[1]
 			}
 			return n
 		}
 		_ = n.stop()
-		require.True(t, isPortTaken(n.problems.String(), tries), "%v said %q: %v", args, n.problems, err)
+		require.True(t, isPortTaken(n.stderrText.String(), tries), "%v said %q: %v", args, n.stderrText, err)
 	}
 }
 
@@ -131,19 +131,19 @@ func isPortTaken(output string, tries int) bool {
 	return true
 }
 
-// patience adds flags that speed up heartbeats and shutdown. It stays patient with slow nodes: it does not shorten the
-// timeouts, so that no process is declared dead because the machine is busy.
-func patience(args ...string) []string {
+// withTestTimings adds flags that speed up heartbeats and shutdown. It stays patient with slow nodes: it does not
+// shorten the timeouts, so that no process is declared dead because the machine is busy.
+func withTestTimings(args ...string) []string {
 	// A stopping worker waits for half of --stop-within.
 	return append(args, "--heartbeat", "250ms", "--stop-within", "8s")
 }
 
-// next waits for a line that matches a regular expression, and returns the text of the expression's group.
-func (n *node) next(t *testing.T, expression string) string {
+// awaitMatch waits for a line that matches a regular expression, and returns the text of the expression's group.
+func (n *node) awaitMatch(t *testing.T, expression string) string {
 	t.Helper()
 	for {
 		line, err := n.lines.ReadString('\n')
-		require.NoError(t, err, "%q", n.problems)
+		require.NoError(t, err, "%q", n.stderrText)
 		if found := regexp.MustCompile(expression).FindStringSubmatch(line); found != nil {
 			return found[1]
 		}
@@ -169,8 +169,8 @@ func (n *node) stop() int {
 	return n.ProcessState.ExitCode()
 }
 
-// received reads the report in which the target server of a load test says what it has received.
-func received(t *testing.T, path string) target.Report {
+// readTargetReport reads the report in which the target server of a load test says what it has received.
+func readTargetReport(t *testing.T, path string) target.Report {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	require.NoError(t, err)

@@ -28,8 +28,8 @@ func released(t *testing.T, name string) []byte {
 	return data
 }
 
-// commandLine returns, by command, the names of its arguments and flags.
-func commandLine(t *testing.T) map[string][]string {
+// flagsByCommand returns, by command, the names of its arguments and flags.
+func flagsByCommand(t *testing.T) map[string][]string {
 	parser, err := kong.New(&commands{}, kong.Name("windtunnel"), kong.DefaultEnvars("WINDTUNNEL"))
 	require.NoError(t, err)
 	names := map[string][]string{}
@@ -52,14 +52,14 @@ func commandLine(t *testing.T) map[string][]string {
 	return names
 }
 
-// releasedCommandLine returns what commandLine has returned in a release.
+// releasedCommandLine returns what flagsByCommand has returned in a release.
 func releasedCommandLine(t *testing.T, release string) (names map[string][]string) {
 	require.NoError(t, json.Unmarshal(released(t, release+"/commands.json"), &names))
 	return names
 }
 
 func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
-	now := commandLine(t)
+	now := flagsByCommand(t)
 	if need.Record() != "" {
 		data, err := json.MarshalIndent(now, "", "  ")
 		require.NoError(t, err)

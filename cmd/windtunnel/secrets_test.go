@@ -72,7 +72,7 @@ func TestEachCommandIsSearchedForSecretsOrHasNone(t *testing.T) {
 	for _, part := range secretsTests {
 		known = append(known, strings.Fields(part.commands)...)
 	}
-	for command := range commandLine(t) {
+	for command := range flagsByCommand(t) {
 		require.Contains(t, known, command, "add it to TestSecretsAreShownNowhere")
 	}
 }
@@ -220,7 +220,7 @@ func (s *leakSearch) load() {
 
 	kept := filepath.Join(s.folder, "kept")
 	nodes := []*node{s.startNode("gate", "--listen=127.0.0.1:0", "--web=127.0.0.1:0", "--results="+kept)}
-	gate, site := "--gate="+nodes[0].address, nodes[0].next(s.T, `see (http://\S+)/`)
+	gate, site := "--gate="+nodes[0].address, nodes[0].awaitMatch(s.T, `see (http://\S+)/`)
 	nodes = append(nodes, s.startNode("manager", "--datacenter=dc", "--listen=127.0.0.1:0", gate))
 	nodes = append(nodes, s.startNode("worker", "--name=w", "--cores=20", "--manager="+nodes[1].address))
 	said := s.run(-1, "run", "job.yaml", gate, "--verbose", "--show-failures", "--markdown=bodies.md")
@@ -252,7 +252,7 @@ func (s *leakSearch) load() {
 		rest, err := io.ReadAll(n.lines)
 		require.NoError(s, err)
 		n.stop()
-		s.shown[fmt.Sprint("node ", i)] = string(rest) + n.problems.String()
+		s.shown[fmt.Sprint("node ", i)] = string(rest) + n.stderrText.String()
 	}
 }
 
@@ -288,8 +288,8 @@ func (s *leakSearch) initJobs() {
 	target := httptest.NewServer(http.HandlerFunc(serveEchoes))
 	defer target.Close()
 	recorder := start(s.T, "init", filepath.Join(s.folder, "recorded.yaml"), "--record", target.URL)
-	get(s.T, regexp.MustCompile(`http://\S+`).FindString(recorder.said)+"/login?password=Mk7query4Zq")
-	s.shown["recorder"] = recorder.next(s.T, `(.*GET.*)`)
+	get(s.T, regexp.MustCompile(`http://\S+`).FindString(recorder.firstLine)+"/login?password=Mk7query4Zq")
+	s.shown["recorder"] = recorder.awaitMatch(s.T, `(.*GET.*)`)
 	require.Zero(s, recorder.stop())
 	require.Contains(s, s.read("recorded.yaml"), "${secrets.PASSWORD}")
 }

@@ -33,21 +33,21 @@ func TestARunThatIsEndedWritesItsResult(t *testing.T) {
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGHUP)
 	t.Cleanup(func() { signal.Stop(caught) }) // after the parallel subtests
-	for name, end := range map[string]func(s *shown) error{
-		"timeout(1) signals twice": func(s *shown) error {
+	for name, end := range map[string]func(s *runningCommand) error{
+		"timeout(1) signals twice": func(s *runningCommand) error {
 			if err := s.Process.Signal(syscall.SIGTERM); err != nil {
 				return err
 			}
 			return s.Process.Signal(syscall.SIGTERM)
 		},
-		"its terminal is closed":       func(s *shown) error { return s.Process.Signal(syscall.SIGHUP) },
-		"its reader, head, has enough": func(s *shown) error { return s.stdout.Close() },
+		"its terminal is closed":       func(s *runningCommand) error { return s.Process.Signal(syscall.SIGHUP) },
+		"its reader, head, has enough": func(s *runningCommand) error { return s.stdout.Close() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			out := filepath.Join(t.TempDir(), "results.json")
-			run := show(t, "run", endlessJob(t), "--out", out)
-			run.elapsed(0) // load is running
+			run := startCommand(t, "run", endlessJob(t), "--out", out)
+			run.awaitElapsed(0) // load is running
 			require.NoError(t, end(run))
 			_ = run.Wait()
 			require.Equal(t, exitcode.Cancelled, run.ProcessState.ExitCode(), &run.problems)
@@ -77,11 +77,11 @@ func TestAKilledRunLeavesNoTargetBehind(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	report := filepath.Join(t.TempDir(), "target.json")
-	run := show(t, "run", endlessJob(t), "--report", report)
-	run.elapsed(0)
+	run := startCommand(t, "run", endlessJob(t), "--report", report)
+	run.awaitElapsed(0)
 	require.NoError(t, run.Process.Kill())
 	_ = run.Wait() // its error output closes when the last process that holds it ends: the target
-	require.True(t, received(t, report).Complete, "the target ended by itself")
+	require.True(t, readTargetReport(t, report).Complete, "the target ended by itself")
 }
 
 func TestOutputsAreCheckedBeforeAnyLoadIsSent(t *testing.T) {

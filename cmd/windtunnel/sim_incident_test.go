@@ -48,18 +48,18 @@ func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 			}
 
 			found := f.run(search(disturbed, 300)...)
-			require.Equal(t, exitcode.Failed, found.end())
+			require.Equal(t, exitcode.Failed, found.awaitExit())
 			require.Contains(t, found.output.String(), bug.event)
 			t.Logf("%s\nCPU time: %v", found.output, found.ProcessState.UserTime()+found.ProcessState.SystemTime())
 
 			seeds := need.AtFull(20, 100)
-			require.Zero(t, f.run(search(calm, seeds)...).end(), "without the incident's events, the bug is hidden")
+			require.Zero(t, f.run(search(calm, seeds)...).awaitExit(), "without the incident's events, the bug is hidden")
 			code, out, problems := windtunnel(t, search(disturbed, seeds)...)
 			require.Zero(t, code, "without the bug:\n%s%s", out, problems)
 
 			require.NoError(t, os.Remove(disturbed), "the replay must not need the incident's file")
 			file := regexp.MustCompile(`out/incident-\S+\.json`).FindString(found.output.String())
-			require.Equal(t, exitcode.Failed, f.run("replay", filepath.Join(found.Dir, file)).end())
+			require.Equal(t, exitcode.Failed, f.run("replay", filepath.Join(found.Dir, file)).awaitExit())
 		})
 	}
 	// f39a7f30 is the commit of an earlier release, whose failure files must still replay.
@@ -126,16 +126,16 @@ func (f *fleet) causeIncident(victim string) (calm, disturbed string) {
 		"--gate", gate, "--incident")
 	require.Zero(t, code, problems)
 	require.NotContains(t, record, "private")
-	require.Zero(t, f.run("sim", "--incident", jobFile(t, record), "--seed=1", "--seeds=1").end())
-	first.end()
+	require.Zero(t, f.run("sim", "--incident", jobFile(t, record), "--seed=1", "--seeds=1").awaitExit())
+	first.awaitExit()
 
 	second := f.run(run...)
-	f.target.more(t, 50, second)
+	f.target.awaitRequests(t, 50, second)
 	f.kill(victim)
 	if victim != "worker" {
 		f.restart(victim)
 	}
-	second.end()
+	second.awaitExit()
 	require.NotEmpty(t, second.resultsOf(t).Incident.Events)
 	calm, disturbed = filepath.Join(first.Dir, "results.json"), filepath.Join(second.Dir, "results.json")
 	recordIncident(t, second, victim+" killed")
@@ -169,7 +169,7 @@ func TestARealOutageIsReproduced(t *testing.T) {
 		{"a worker stalls", "10s", func(f *fleet) {
 			worker := f.nodes["dc-b-w1"].Process
 			require.NoError(f.t, worker.Signal(syscall.SIGSTOP))
-			require.True(f.t, f.nodes["dc-b"].writes(regexp.MustCompile(`suspected`)))
+			require.True(f.t, f.nodes["dc-b"].awaitOutput(regexp.MustCompile(`suspected`)))
 			require.NoError(f.t, worker.Signal(syscall.SIGCONT))
 		}, "worker silent: dc-b-w1 in dc-b", "COMPLETED, all requests accounted for"},
 		{"all workers of a datacenter", "24s", func(f *fleet) {
@@ -189,19 +189,19 @@ func TestARealOutageIsReproduced(t *testing.T) {
 				f.start(dc, "manager", "--datacenter", dc, "--listen", "127.0.0.1:0", "--gate", f.nodes["gate"].address)
 				for _, name := range []string{dc + "-w1", dc + "-w2"} {
 					f.start(name, "worker", "--name", name, "--cores", "1", "--manager", f.nodes[dc].address)
-					require.True(t, f.nodes[name].writes(regexp.MustCompile(`connected to the manager`)))
+					require.True(t, f.nodes[name].awaitOutput(regexp.MustCompile(`connected to the manager`)))
 				}
 			}
 			job := fmt.Sprintf("name: outage\ntarget: %s\ndatacenters: [dc-a, dc-b]\n"+
 				"workflows: [{name: steady, rate: 10/s, duration: %s, http: {url: /}}]\n", f.target.URL, c.load)
 			run := f.run("run", jobFile(t, job), "--gate", f.nodes["gate"].address, "--out", "results.json")
-			f.target.more(t, 25, run)
+			f.target.awaitRequests(t, 25, run)
 			c.happen(f)
-			run.end()
+			run.awaitExit()
 			recordIncident(t, run, c.name)
 
 			search := f.run("sim", "--incident", filepath.Join(run.Dir, "results.json"), "--seed=1", "--seeds=6")
-			require.Zero(t, search.end())
+			require.Zero(t, search.awaitExit())
 			require.Contains(t, search.output.String(), c.event)
 			require.Regexp(t, `[1-6] of 6 runs had the incident's outcome: `+c.outcome, search.output.String())
 			t.Log(search.output)

@@ -47,7 +47,7 @@ func TestTemplatesAndTheirPagesNeedNoLaterRelease(t *testing.T) {
 // usesLater returns a function that lists the commands and flags in a text that were added after a release. then maps
 // each command of that release to its flags. A flag counts only if the text also names its command.
 func usesLater(t *testing.T, then map[string][]string) func(text string) []string {
-	now, word := commandLine(t), regexp.MustCompile(`[\w-]+`)
+	now, word := flagsByCommand(t), regexp.MustCompile(`[\w-]+`)
 	kubectlWait := regexp.MustCompile(`kubectl wait( [\w=/-]+)+`) // kubectl has a --timeout of its own.
 	return func(text string) (later []string) {
 		words := word.FindAllString(kubectlWait.ReplaceAllString(text, ""), -1)

@@ -71,9 +71,9 @@ func TestClustersReportCrashesAndOutput(t *testing.T) {
 	code, out = testCommandLine(t, "replay", file)
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "not so within 1s: not yet")
-	_, seen := debugged(t, file)
+	_, seen := replayInDebugger(t, file)
 	require.Contains(t, seen, "not so within 1s: not yet", "the test has its cluster in the debugger")
-	debugsNodeA(t, file)
+	checkDebugOfNodeA(t, file)
 }
 
 // Nodes are restarted with SIGTERM, and a test that waits beyond the limit of virtual time fails as a deadlock.

@@ -10,9 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-// debugsNodeA checks that --debug-node attaches a debugger to node a while it replays a cluster's failure file. A fake
-// dlv records the command line of the process to which it attaches.
-func debugsNodeA(t *testing.T, file string) {
+// checkDebugOfNodeA checks that --debug-node attaches a debugger to node a while it replays a cluster's failure file. A
+// fake dlv records the command line of the process to which it attaches.
+func checkDebugOfNodeA(t *testing.T, file string) {
 	t.Helper()
 	folder := t.TempDir()
 	t.Setenv("PATH", folder+string(filepath.ListSeparator)+os.Getenv("PATH"))

@@ -56,9 +56,9 @@ func TestFlakyLoopNamesWhatAFailureNeeds(t *testing.T) {
 	require.Regexp(t, `(?s)beside the other tests of its package has failed.*of: go test \S+ (-race )?-count=1\n`, out)
 }
 
-// simulateIn is like searchIn for --flaky, but turns off the loop of plain go test runs, whose failures depend on the
-// load of the machine.
-func simulateIn(t *testing.T, module string) func(code int, flags ...string) string {
+// flakySearchIn is like searchIn for --flaky, but turns off the loop of plain go test runs, whose failures depend on
+// the load of the machine.
+func flakySearchIn(t *testing.T, module string) func(code int, flags ...string) string {
 	t.Helper()
 	search := searchIn(t, module)
 	return func(code int, flags ...string) string {

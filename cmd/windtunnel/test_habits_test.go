@@ -23,16 +23,16 @@ func enterHabits(t *testing.T) {
 	t.Chdir(module)
 }
 
-// expect runs a command line that must end with a code, and returns its output.
-func expect(t *testing.T, code int, line string) string {
+// expectExit runs a command line that must end with a code, and returns its output.
+func expectExit(t *testing.T, code int, line string) string {
 	t.Helper()
 	got, out := testCommandLine(t, strings.Fields(line)...)
 	require.Equal(t, code, got, out)
 	return out
 }
 
-// habitFlags gives a search a fixed seed and 100 runs, with a time limit that does not cut it short.
-const habitFlags = " --seed=1 --seeds=100 --for=20m"
+// fixedSeedFlags gives a search a fixed seed and 100 runs, with a time limit that does not cut it short.
+const fixedSeedFlags = " --seed=1 --seeds=100 --for=20m"
 
 func onlyFailureFile(t *testing.T, pattern string) string {
 	t.Helper()
@@ -46,17 +46,17 @@ func onlyFailureFile(t *testing.T, pattern string) string {
 func TestTheBinaryHasTheNameAndTheFlagsOfGoTest(t *testing.T) {
 	enterHabits(t)
 	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")) // The command changes it.
-	out := expect(t, exitcode.Failed, "test -ldflags=-X=example.com/habits/flags.version=7 ./flags"+habitFlags+
+	out := expectExit(t, exitcode.Failed, "test -ldflags=-X=example.com/habits/flags.version=7 ./flags"+fixedSeedFlags+
 		" -count=1 -timeout 1h --shrink=0 -buyers 2")
 	require.Contains(t, out, "oversold")
 	require.Contains(t, out, "--arg=-buyers --arg=2")
-	expect(t, exitcode.Failed, "test --replay "+onlyFailureFile(t, "flags/testdata/failures/*.json"))
-	expect(t, exitcode.Usage, "test -args -test.cpuprofile=x")
+	expectExit(t, exitcode.Failed, "test --replay "+onlyFailureFile(t, "flags/testdata/failures/*.json"))
+	expectExit(t, exitcode.Usage, "test -args -test.cpuprofile=x")
 }
 
 func TestAFailureThatWritesIntoTheSourceTreeIsReportedAndLeavesNothing(t *testing.T) {
 	enterHabits(t)
-	require.Contains(t, expect(t, exitcode.Failed, "test ./saves"+habitFlags), "oversold")
+	require.Contains(t, expectExit(t, exitcode.Failed, "test ./saves"+fixedSeedFlags), "oversold")
 	require.NoDirExists(t, "saves/testdata/inputs")
 }
 
@@ -68,15 +68,15 @@ func TestTestsAreSearchedTogetherWithOtherTestsOfTheirPackage(t *testing.T) {
 	} {
 		t.Run(folder, func(t *testing.T) {
 			enterHabits(t)
-			search := "test ./" + folder + habitFlags
-			require.Regexp(t, want, expect(t, exitcode.Failed, search+" --json"))
+			search := "test ./" + folder + fixedSeedFlags
+			require.Regexp(t, want, expectExit(t, exitcode.Failed, search+" --json"))
 			file := onlyFailureFile(t, folder+"/testdata/failures/*.json")
-			require.Regexp(t, want, expect(t, exitcode.Failed, "test --json --replay "+file))
-			require.Contains(t, expect(t, exitcode.Failed, search+" -json"), `"Action":"fail"`)
+			require.Regexp(t, want, expectExit(t, exitcode.Failed, "test --json --replay "+file))
+			require.Contains(t, expectExit(t, exitcode.Failed, search+" -json"), `"Action":"fail"`)
 
-			expect(t, exitcode.OK, "accept --all --reason later")
-			require.NotContains(t, expect(t, exitcode.OK, search+" -json"), `"Action":"fail"`)
-			require.Contains(t, expect(t, exitcode.Failed, "verify --no-race "+file), "still fails")
+			expectExit(t, exitcode.OK, "accept --all --reason later")
+			require.NotContains(t, expectExit(t, exitcode.OK, search+" -json"), `"Action":"fail"`)
+			require.Contains(t, expectExit(t, exitcode.Failed, "verify --no-race "+file), "still fails")
 		})
 	}
 }
@@ -99,7 +99,7 @@ func failuresOfOrders(t *testing.T) map[string]string {
 
 func TestVerifyLeavesOutTheRunsOfAnAcceptedFailure(t *testing.T) {
 	enterHabits(t)
-	expect(t, exitcode.Failed, "test ./orders --out=out"+habitFlags)
+	expectExit(t, exitcode.Failed, "test ./orders --out=out"+fixedSeedFlags)
 	files := failuresOfOrders(t)
 	text, err := os.ReadFile("orders/orders_test.go")
 	require.NoError(t, err)
@@ -107,9 +107,9 @@ func TestVerifyLeavesOutTheRunsOfAnAcceptedFailure(t *testing.T) {
 	require.NoError(t, os.WriteFile("orders/orders_test.go", []byte(fixed), 0o600))
 
 	verify := "verify --seed=1 --no-race --rarer=1 --out=new " + files["money"]
-	require.Contains(t, expect(t, exitcode.Failed, verify), "fails in another way")
-	expect(t, exitcode.Usage, "accept --reason=later "+files["views"]+" missing.json")
+	require.Contains(t, expectExit(t, exitcode.Failed, verify), "fails in another way")
+	expectExit(t, exitcode.Usage, "accept --reason=later "+files["views"]+" missing.json")
 	require.NoDirExists(t, "orders/testdata", "a wrong file changes nothing")
-	require.Contains(t, expect(t, exitcode.OK, "accept --reason=later "+files["views"]), "orders/testdata/failures")
-	require.Contains(t, expect(t, exitcode.OK, verify), "had an accepted failure")
+	require.Contains(t, expectExit(t, exitcode.OK, "accept --reason=later "+files["views"]), "orders/testdata/failures")
+	require.Contains(t, expectExit(t, exitcode.OK, verify), "had an accepted failure")
 }

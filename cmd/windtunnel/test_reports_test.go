@@ -22,7 +22,7 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/reports")))
 	t.Chdir(module)
 	search := []string{"test", ".", "--seed", "1", "--seeds", "60", "--for", "20m"}
-	code, out := exactCommandLine(t, append(search, "--out", "out")...)
+	code, out := runCommandLine(t, append(search, "--out", "out")...)
 	require.Equal(t, exitcode.Failed, code, out)
 	// A busy machine may disturb some runs of plain go test, but not all.
 	const confirmed = `plain go test, with .*: (all|\d+) of \d+ runs fail in the same way`
@@ -59,10 +59,10 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 		assert.NotContains(t, string(page), "Over the nights", path)
 	}
 
-	_, out = exactCommandLine(t, "test", "-v", "--replay", file)
+	_, out = runCommandLine(t, "test", "-v", "--replay", file)
 	assert.Regexp(t, `(?s)the line is in the product.*the order in which it passes:.*\nstack:\n`, out)
 
-	_, out = exactCommandLine(t, "test", "--json", "--replay", file)
+	_, out = runCommandLine(t, "test", "--json", "--replay", file)
 	var failure struct {
 		Steps    []struct{ Goroutine, Mark, Text string }
 		Passing  []struct{ Line int } `json:"passing_steps"`
@@ -78,9 +78,9 @@ func TestReportsLeadToTheRacingLines(t *testing.T) {
 		assert.NotEmpty(t, part, out)
 	}
 
-	code, out = exactCommandLine(t, "accept", "--all", "--reason", "planted")
+	code, out = runCommandLine(t, "accept", "--all", "--reason", "planted")
 	require.Equal(t, exitcode.OK, code, out)
-	code, out = exactCommandLine(t, search...)
+	code, out = runCommandLine(t, search...)
 	require.Equal(t, exitcode.OK, code, out)
 	assert.True(t, strings.HasSuffix(out, "\nnothing new has failed; 5 accepted\n"), out)
 }

@@ -65,7 +65,7 @@ func TestRaceOfSharedGoroutinesIsConfirmedInTheSuite(t *testing.T) {
 
 // Given the log of a CI run, --flaky searches past other failures until it finds the failure in that log.
 func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
-	search := simulateIn(t, "testdata/suites")
+	search := flakySearchIn(t, "testdata/suites")
 	out := search(exitcode.Failed, "--flaky", "TestTwoFlakes", "--seeds", "1000", "--parallel", "1")
 	require.Regexp(t, `\n\d\d? runs? of 1 test`, out, "it stops at the failure")
 	require.Contains(t, out, "TestTwoFlakes: found a failure: suites_test.go:92\n")
@@ -82,7 +82,7 @@ func TestFlakyContinuesUntilTheFailureOfTheLog(t *testing.T) {
 
 func TestFlakyImitatesABusyMachine(t *testing.T) {
 	need.Full(t)
-	search := simulateIn(t, "testdata/suites")
+	search := flakySearchIn(t, "testdata/suites")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestElapsed"), "too slow")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestUnlucky", "--seeds", "2000"), "unlucky")
 	require.Contains(t, search(exitcode.Failed, "--flaky", "TestAlways"), "is not flaky")
@@ -98,7 +98,7 @@ func TestFlakyImitatesABusyMachine(t *testing.T) {
 }
 
 func TestFlakyExplainsAFailureThatIsFollowedByAHang(t *testing.T) {
-	out := simulateIn(t, "testdata/suites")(exitcode.Failed, "--flaky", "TestHangsAfterItsFailure", "--shrink", "10m")
+	out := flakySearchIn(t, "testdata/suites")(exitcode.Failed, "--flaky", "TestHangsAfterItsFailure", "--shrink", "10m")
 	require.Regexp(t, `(?s)wrong result.*when a goroutine is delayed.*fails? in the same way`, out)
 	files, err := filepath.Glob("testdata/failures/*.json")
 	require.NoError(t, err)
@@ -108,7 +108,7 @@ func TestFlakyExplainsAFailureThatIsFollowedByAHang(t *testing.T) {
 }
 
 func TestFlakyTellsTheErrorsOfOneLineApart(t *testing.T) {
-	search := simulateIn(t, "testdata/suites")
+	search := flakySearchIn(t, "testdata/suites")
 	line := regexp.MustCompile(`suites_test.go:\d+`).FindString(search(exitcode.Failed, "--flaky", "TestTwoErrors"))
 	find := func(message string) string {
 		log := "--- FAIL: TestTwoErrors (1.00s)\n    " + line + ": " + message + "\n"

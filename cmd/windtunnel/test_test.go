@@ -54,7 +54,7 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	require.Equal(t, exitcode.Failed, code, out)
 	require.Contains(t, out, "the run passes without this choice: ")
 
-	out, seen := debugged(t, files[0])
+	out, seen := replayInDebugger(t, files[0])
 	require.Regexp(t, `\nto stop where it is delayed: break cache\.go:\d+, then continue\n`, out)
 	require.Contains(t, seen, "loaded 2 times, want 1")
 
@@ -63,9 +63,9 @@ func TestARaceInAnOrdinaryTestIsFoundReplayedAndConfirmed(t *testing.T) {
 	require.Contains(t, out, "--- FAIL: example.com/counter.TestLoadsOnce: wrong result, in the replay of its file")
 }
 
-// debugged replays a failure with a fake debugger, which only runs the test. It returns the output of the command (out)
-// and the output of the test (seen).
-func debugged(t *testing.T, file string) (out, seen string) {
+// replayInDebugger replays a failure with a fake debugger, which only runs the test. It returns the output of the
+// command (out) and the output of the test (seen).
+func replayInDebugger(t *testing.T, file string) (out, seen string) {
 	t.Helper()
 	folder := t.TempDir()
 	t.Setenv("PATH", folder+string(filepath.ListSeparator)+os.Getenv("PATH"))
@@ -82,18 +82,18 @@ exec "$binary" "$@" >"$SEEN"` + "\n"
 	return out, string(text)
 }
 
-// testCommandLine is like exactCommandLine, but adds -v to windtunnel test, so that the output has every detail of the
+// testCommandLine is like runCommandLine, but adds -v to windtunnel test, so that the output has every detail of the
 // search.
 func testCommandLine(t *testing.T, args ...string) (code int, out string) {
 	t.Helper()
 	if args[0] == "test" {
 		args = slices.Concat([]string{"test", "-v"}, args[1:])
 	}
-	return exactCommandLine(t, args...)
+	return runCommandLine(t, args...)
 }
 
-// exactCommandLine runs a command line and returns its exit code and output.
-func exactCommandLine(t *testing.T, args ...string) (code int, out string) {
+// runCommandLine runs a command line and returns its exit code and output.
+func runCommandLine(t *testing.T, args ...string) (code int, out string) {
 	t.Helper()
 	var b bytes.Buffer
 	c := &console.Console{

@@ -91,7 +91,7 @@ func TestQueueIsLinearizableAlsoWhenTasksGiveUp(t *testing.T) {
 }
 
 func TestEverythingPutIsTakenOnceBeforeTheQueueSaysClosed(t *testing.T) {
-	bothWorlds(t, func(r require.TestingT, env core.Env) {
+	runSimulatedAndReal(t, func(r require.TestingT, env core.Env) {
 		queue := blocking.NewQueue[int](env, 2)
 		producers, cancelProducers := newGroup(env)
 		defer cancelProducers()

@@ -37,7 +37,7 @@ func (h *holders) read(env core.Env) {
 }
 
 func TestWriterIsExclusiveAndEveryWaiterGetsTheLock(t *testing.T) {
-	bothWorlds(t, func(r require.TestingT, env core.Env) {
+	runSimulatedAndReal(t, func(r require.TestingT, env core.Env) {
 		lock, inside := blocking.NewRWLock(env), &holders{r: r}
 		group, cancel := newGroup(env)
 		defer cancel()

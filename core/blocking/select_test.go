@@ -12,7 +12,7 @@ import (
 )
 
 func TestSelectPerformsOnlyTheFirstReadyCase(t *testing.T) {
-	bothWorlds(t, func(r require.TestingT, env core.Env) {
+	runSimulatedAndReal(t, func(r require.TestingT, env core.Env) {
 		empty, stop := blocking.NewQueue[int](env, 1), blocking.NewQueue[int](env, 1)
 		several := blocking.NewQueue[string](env, 2)
 		ctx, number, text := env.Context(), 0, ""
@@ -73,7 +73,7 @@ func TestWokenTaskThatTakesSomethingElsePassesItOn(t *testing.T) {
 }
 
 func TestEveryItemOfSeveralQueuesIsChosenOnce(t *testing.T) {
-	bothWorlds(t, func(r require.TestingT, env core.Env) {
+	runSimulatedAndReal(t, func(r require.TestingT, env core.Env) {
 		queues := []*blocking.Queue[int]{blocking.NewQueue[int](env, 1), blocking.NewQueue[int](env, 2)}
 		done := blocking.NewQueue[int](env, 12)
 		group, cancel := newGroup(env)

@@ -56,10 +56,10 @@ func TestSignalIsNotLostWithAWaiterThatGivesUp(t *testing.T) {
 	})
 }
 
-// bothWorlds runs a test in the simulator and on a real node. Here, if one task is not woken when its turn comes, all
-// tasks stop.
+// runSimulatedAndReal runs a test in the simulator and on a real node. Here, if one task is not woken when its turn
+// comes, all tasks stop.
 func TestCondLetsTasksTakeTurns(t *testing.T) {
-	bothWorlds(t, func(r require.TestingT, env core.Env) {
+	runSimulatedAndReal(t, func(r require.TestingT, env core.Env) {
 		locker := env.NewLocker()
 		cond := blocking.NewCond(env, locker)
 		turn := 0
@@ -100,7 +100,7 @@ func TestCancelledCondWaitReacquiresTheLock(t *testing.T) {
 }
 
 func TestWaitGroupWakesAllWaitersAtZeroAndIsReusable(t *testing.T) {
-	bothWorlds(t, func(r require.TestingT, env core.Env) {
+	runSimulatedAndReal(t, func(r require.TestingT, env core.Env) {
 		work := blocking.NewWaitGroup(env)
 		require.NoError(r, work.Wait(env.Context()), "zero from the start")
 		var done atomic.Int64
@@ -161,12 +161,12 @@ func onceProgram(r require.TestingT, env core.Env) {
 	require.EqualValues(r, 1, begun.Load())
 }
 
-func TestOnceIsDoneWhenAnyCallReturns(t *testing.T) { bothWorlds(t, onceProgram) }
+func TestOnceIsDoneWhenAnyCallReturns(t *testing.T) { runSimulatedAndReal(t, onceProgram) }
 
 func TestOnceInEveryOrder(t *testing.T) { everyOrder(t, onceProgram) }
 
 func TestWaitingForOnceEndsWithTheContext(t *testing.T) {
-	bothWorlds(t, func(r require.TestingT, env core.Env) {
+	runSimulatedAndReal(t, func(r require.TestingT, env core.Env) {
 		once, begun, let := blocking.NewOnce(env), core.NewLatch(env), core.NewLatch(env)
 		group, cancel := newGroup(env)
 		defer cancel()

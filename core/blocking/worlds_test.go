@@ -36,8 +36,8 @@ func everyOrder(t *testing.T, p program) {
 	simtest.Exhaust(t, inAWorld(p))
 }
 
-// bothWorlds runs the program under 300 schedules of a World, and 30 times on a real node.
-func bothWorlds(t *testing.T, p program) {
+// runSimulatedAndReal runs the program under 300 schedules of a World, and 30 times on a real node.
+func runSimulatedAndReal(t *testing.T, p program) {
 	t.Helper()
 	t.Run("simulated", func(t *testing.T) {
 		simtest.CheckWith(t, simtest.Options{Seeds: 300}, inAWorld(p))

@@ -32,7 +32,7 @@ func measuredBy(number uint64, k int64, datacenter string, requests, total uint6
 }
 
 func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		var silentSince core.Instant
 		// play runs its first function as the gate, and its second as the client's user. s.follow submits a job, and
 		// subscribes to it.
@@ -42,7 +42,7 @@ func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
 			silentSince = s.env.Now()
 			s.world.Partition([]string{"g"}, []string{"c"})
 		}, func(s *stage, env core.Env) {
-			session := s.follow(env, Callbacks{})
+			session := s.submitAndFollow(env, Callbacks{})
 			result, err := session.Wait(env.Context())
 			require.ErrorIs(r, err, ErrGateGone)
 			waited := env.Now().Sub(silentSince)
@@ -67,31 +67,31 @@ func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
 
 // A process that was suspended for longer than GateTimeout has received nothing, but its gate is not gone.
 func TestTimeInWhichTheClientWasSuspendedDoesNotCount(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.push(measuredBy(1, 1, "a", 3, 3))
 			s.client.Pause()
 			s.sleep(5 * time.Minute)
 			s.client.Resume()
 			s.sleep(10 * time.Second)
-			require.Equal(r, uint64(2), s.push(ending(2)))
+			require.Equal(r, uint64(2), s.push(finalPush(2)))
 		}, func(s *stage, env core.Env) {
-			_, err := s.follow(env, Callbacks{}).Wait(env.Context())
+			_, err := s.submitAndFollow(env, Callbacks{}).Wait(env.Context())
 			require.NoError(r, err)
 		})
 	})
 }
 
 func TestAGateThatIsBusyIsNotGone(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
-			s.full = true // the gate refuses calls as busy
+			s.refusesAsBusy = true // the gate refuses calls as busy
 			s.sleep(5 * time.Minute)
-			s.full = false
+			s.refusesAsBusy = false
 			s.sleep(10 * time.Second)
-			require.Equal(r, uint64(1), s.push(ending(1)))
+			require.Equal(r, uint64(1), s.push(finalPush(1)))
 		}, func(s *stage, env core.Env) {
-			_, err := s.follow(env, Callbacks{}).Wait(env.Context())
+			_, err := s.submitAndFollow(env, Callbacks{}).Wait(env.Context())
 			require.NoError(r, err)
 		})
 	})
@@ -99,7 +99,7 @@ func TestAGateThatIsBusyIsNotGone(t *testing.T) {
 
 // No gate responds at the address.
 func TestASessionWhoseGateNeverAnsweredEnds(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(*stage) {}, func(s *stage, env core.Env) {
 			config := DefaultConfig()
 			config.Listen, config.Gate, config.GateTimeout = "c:2", "nobody:1", 10*time.Second
@@ -115,7 +115,7 @@ func TestASessionWhoseGateNeverAnsweredEnds(t *testing.T) {
 }
 
 func TestAGateThatStandsByIsReportedRatherThanOneThatIsGone(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(*stage) {}, func(_ *stage, env core.Env) {
 			config := DefaultConfig()
 			config.Listen, config.Gate = "c:2", "g:1,nobody:1"

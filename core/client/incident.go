@@ -27,9 +27,9 @@ func (c *Client) StatusWithIncident(ctx context.Context, job string) (protocol.J
 	return status, nil
 }
 
-// recordSoFar returns the incident record that was pushed last, or nil. It adds the totals so far. If the session has
+// incidentSoFar returns the incident record that was pushed last, or nil. It adds the totals so far. If the session has
 // lost its gate, it also adds that event, which no gate can record. The caller must hold s.mu.
-func (s *Session) recordSoFar() *incident.Record {
+func (s *Session) incidentSoFar() *incident.Record {
 	if s.totals.record == nil {
 		return nil
 	}

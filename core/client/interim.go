@@ -94,7 +94,7 @@ func (s *Session) ResultSoFar() protocol.JobResult {
 	status := &s.totals.Status
 	r := protocol.JobResult{
 		Job: s.job, State: status.State, Message: status.Message, Planned: status.Planned, Elapsed: status.Elapsed,
-		Causes: status.Causes, Incident: s.recordSoFar(),
+		Causes: status.Causes, Incident: s.incidentSoFar(),
 	}
 	r.Books.Sum.Planned, r.Books.Sum.Applied = status.Planned, status.Totals
 	r.Books.Sum.Unknown = status.Planned - min(status.Planned, status.Totals.Planned())

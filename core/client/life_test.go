@@ -22,22 +22,22 @@ import (
 // and s.last is the number of the last push that the gate reports. status, window and ending make a push with the given
 // number, and s.push sends pushes and returns the number up to which the client has confirmed them.
 func TestACancellationIsRepeatedUntilTheGateResponds(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(*stage) {}, func(s *stage, env core.Env) {
-			s.lost, s.state = 2, protocol.JobRunning
-			answer, err := s.at.Cancel(env.Context(), "j", "because")
+			s.lostCancels, s.state = 2, protocol.JobRunning
+			answer, err := s.underTest.Cancel(env.Context(), "j", "because")
 			require.NoError(r, err)
 			require.Equal(r, protocol.Cancelling{Accepted: true, State: protocol.JobRunning}, answer)
 			require.Len(r, s.cancels, 3)
 			require.Equal(r, protocol.Cancel{Job: "j", Reason: "because"}, s.cancels[2])
 
 			s.state = protocol.JobCompleted
-			answer, err = s.at.Cancel(env.Context(), "j", "too late")
+			answer, err = s.underTest.Cancel(env.Context(), "j", "too late")
 			require.NoError(r, err)
 			require.Equal(r, protocol.Cancelling{State: protocol.JobCompleted}, answer)
 
-			s.forgot = true
-			_, err = s.at.Cancel(env.Context(), "j", "")
+			s.forgotJob = true
+			_, err = s.underTest.Cancel(env.Context(), "j", "")
 			require.ErrorIs(r, err, rpc.NotFound)
 			require.Len(r, s.cancels, 5, "a refused cancellation is not repeated")
 		})
@@ -45,16 +45,16 @@ func TestACancellationIsRepeatedUntilTheGateResponds(t *testing.T) {
 }
 
 func TestACancellationThatIsNeverAnsweredEnds(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(*stage) {}, func(s *stage, env core.Env) {
-			s.lost = 1 << 30
-			_, err := s.at.Cancel(env.Context(), "j", "")
+			s.lostCancels = 1 << 30
+			_, err := s.underTest.Cancel(env.Context(), "j", "")
 			require.Error(r, err)
 			require.Len(r, s.cancels, DefaultConfig().SubmitTries)
 
 			ctx, cancel := env.WithTimeout(env.Context(), time.Second)
 			defer cancel()
-			_, err = s.at.Cancel(ctx, "j", "")
+			_, err = s.underTest.Cancel(ctx, "j", "")
 			require.Error(r, err)
 			require.Len(r, s.cancels, DefaultConfig().SubmitTries+1)
 		})
@@ -63,18 +63,18 @@ func TestACancellationThatIsNeverAnsweredEnds(t *testing.T) {
 
 // Pushes before the number at which a session starts are not counted, and are not reported as missing.
 func TestAttachStartsAfterTheGivenPush(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		var handed []uint64
 		play(r, func(s *stage) {
-			require.Equal(r, []uint64{4}, s.after)
+			require.Equal(r, []uint64{4}, s.subscribedAfter)
 			require.Equal(r, uint64(4), s.push(status(3), status(4)), "these pushes are already known")
 			gap := protocol.Push{Job: "j", Number: 6, Gap: &protocol.Gap{From: 4, To: 6}}
 			require.Equal(r, uint64(7), s.push(gap, window(7)))
-			require.Equal(r, uint64(9), s.push(status(8), ending(9)))
+			require.Equal(r, uint64(9), s.push(status(8), finalPush(9)))
 		}, func(s *stage, env core.Env) {
 			s.last = 4
-			session := s.at.Attach("j", 4)
-			require.Same(r, session, s.at.Attach("j", 0), "a job has one session")
+			session := s.underTest.Attach("j", 4)
+			require.Same(r, session, s.underTest.Attach("j", 0), "a job has one session")
 			_, err := session.Subscribe("one", Callbacks{Status: func(j protocol.JobStatus) {
 				handed = append(handed, j.Version)
 			}})
@@ -102,7 +102,7 @@ func TestASessionThatCannotStartSaysWhy(t *testing.T) {
 		change func(s *stage)
 		want   func(r *check.Run, err error)
 	}{
-		"no such job": {0, func(s *stage) { s.forgot = true }, func(r *check.Run, err error) {
+		"no such job": {0, func(s *stage) { s.forgotJob = true }, func(r *check.Run, err error) {
 			require.ErrorIs(r, err, ErrNotFinished)
 			require.ErrorIs(r, err, rpc.NotFound)
 		}},
@@ -112,10 +112,10 @@ func TestASessionThatCannotStartSaysWhy(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simtest.CheckWith(t, few, func(r *check.Run) {
+			simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 				play(r, func(*stage) {}, func(s *stage, env core.Env) {
 					c.change(s)
-					_, err := s.at.Attach("j", c.after).Wait(env.Context())
+					_, err := s.underTest.Attach("j", c.after).Wait(env.Context())
 					c.want(r, err)
 				})
 			})
@@ -126,12 +126,12 @@ func TestASessionThatCannotStartSaysWhy(t *testing.T) {
 // A session learns its gate's boot id from the first response. A response with another boot id means that the gate has
 // restarted and the job is gone.
 func TestAnAttachedSessionLearnsTheBootIDOfItsGate(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			require.Equal(r, uint64(1), s.push(status(1)))
 			s.boot++
 		}, func(s *stage, env core.Env) {
-			_, err := s.at.Attach("j", 0).Wait(env.Context())
+			_, err := s.underTest.Attach("j", 0).Wait(env.Context())
 			require.ErrorIs(r, err, ErrNotFinished)
 			require.NotErrorIs(r, err, rpc.NotFound)
 		})
@@ -168,9 +168,9 @@ func stopDuringCallback(r *check.Run, within, takes time.Duration) (handed int, 
 		s := &stage{run: r, env: env, boot: 3}
 		s.node, err = rpc.New(env, endpoint, rpc.Config{})
 		require.NoError(r, err)
-		s.handle()
+		s.registerHandlers()
 		env.Go("serve", func() { _ = s.node.Serve(env.Context()) })
-		for len(s.after) == 0 {
+		for len(s.subscribedAfter) == 0 {
 			s.sleep(time.Second)
 		}
 		require.Equal(r, uint64(3), s.push(status(1), status(2), status(3)))
@@ -183,7 +183,7 @@ func stopDuringCallback(r *check.Run, within, takes time.Duration) (handed int, 
 }
 
 func TestQueuedPushesAreDeliveredBeforeAClientStops(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		handed, waited := stopDuringCallback(r, 30*time.Second, 5*time.Second)
 		require.Equal(r, 3, handed)
 		require.ErrorIs(r, waited, ErrStopped)
@@ -191,7 +191,7 @@ func TestQueuedPushesAreDeliveredBeforeAClientStops(t *testing.T) {
 }
 
 func TestAClientStopsWithinItsBound(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		handed, waited := stopDuringCallback(r, 7*time.Second, 5*time.Second)
 		require.Equal(r, 2, handed, "the callback in progress may finish")
 		require.ErrorIs(r, waited, ErrStopped)
@@ -202,14 +202,14 @@ func TestAClientStopsWithinItsBound(t *testing.T) {
 
 // The gate sends all pushes of an ended job at once, possibly before the client has added a subscription.
 func TestASubscriptionThatBeginsWithItsSessionMissesNothing(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		with := check.Draw(r, "it begins with the session", true, false)
 		var numbers []uint64
 		play(r, func(s *stage) {
-			for len(s.after) == 0 {
+			for len(s.subscribedAfter) == 0 {
 				s.sleep(time.Second)
 			}
-			require.EqualValues(r, 2, s.push(status(1), ending(2)))
+			require.EqualValues(r, 2, s.push(status(1), finalPush(2)))
 		}, func(s *stage, env core.Env) {
 			subscribe := func(x *Session) {
 				_ = env.Sleep(env.Context(), 10*time.Second)
@@ -220,9 +220,9 @@ func TestASubscriptionThatBeginsWithItsSessionMissesNothing(t *testing.T) {
 				require.NoError(r, err)
 			}
 			if with {
-				s.at.AttachWith("j", 0, subscribe)
+				s.underTest.AttachWith("j", 0, subscribe)
 			} else {
-				subscribe(s.at.Attach("j", 0))
+				subscribe(s.underTest.Attach("j", 0))
 			}
 			_ = env.Sleep(env.Context(), 10*time.Second)
 		})
@@ -237,15 +237,15 @@ func TestASubscriptionThatBeginsWithItsSessionMissesNothing(t *testing.T) {
 // The ledger of a gate was restored from a backup, so the gate gives new pushes numbers that the client has already
 // seen.
 func TestASessionFollowsAGateRestoredFromABackup(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.push(window(1), window(2), window(3), window(4))
 			s.last = 2
 			s.sleep(time.Minute)
-			require.Equal(r, uint64(2), s.after[len(s.after)-1])
-			require.Equal(r, uint64(3), s.push(ending(3)))
+			require.Equal(r, uint64(2), s.subscribedAfter[len(s.subscribedAfter)-1])
+			require.Equal(r, uint64(3), s.push(finalPush(3)))
 		}, func(s *stage, env core.Env) {
-			_, err := s.follow(env, Callbacks{}).Wait(env.Context())
+			_, err := s.submitAndFollow(env, Callbacks{}).Wait(env.Context())
 			require.NoError(r, err)
 		})
 	})
@@ -264,23 +264,23 @@ func TestOnlyRefusalsInARowAreCounted(t *testing.T) {
 }
 
 func TestFollowWithSubscribesBeforeTheFirstPush(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		var versions []uint64
 		play(r, func(s *stage) {
 			s.sleep(5 * time.Second)
-			require.Equal(r, uint64(2), s.push(status(1), ending(2)))
+			require.Equal(r, uint64(2), s.push(status(1), finalPush(2)))
 		}, func(s *stage, env core.Env) {
 			job := protocol.Submitted{Job: "j", GateBoot: s.boot}
-			session := s.at.FollowWith(job, func(opened *Session) {
+			session := s.underTest.FollowWith(job, func(opened *Session) {
 				_ = env.Sleep(env.Context(), 3*time.Second)
-				require.Empty(r, s.after, "the gate is not asked for pushes until this callback returns")
+				require.Empty(r, s.subscribedAfter, "the gate is not asked for pushes until this callback returns")
 				_, err := opened.Subscribe("one", Callbacks{Status: func(j protocol.JobStatus) {
 					versions = append(versions, j.Version)
 				}})
 				require.NoError(r, err)
 			})
 			var again *Session
-			s.at.FollowWith(job, func(opened *Session) { again = opened })
+			s.underTest.FollowWith(job, func(opened *Session) { again = opened })
 			require.Same(r, session, again, "the callback also gets a session that is already open")
 			_ = env.Sleep(env.Context(), 10*time.Second)
 		})

@@ -55,8 +55,8 @@ func TestAClientThatStopsLogsWhatItWaitsForAndItsCounters(t *testing.T) {
 		require.Equal(s.run, []bool{false, true, false}, panicked)
 		require.Len(s.run, roletest.Facts[fact.PushesDropped](&s.seen), 2)
 	}, func(s *stage, env core.Env) {
-		s.busy = 2
-		s.follow(env, Callbacks{Windows: func(windows []stats.Window) {
+		s.busySubmits = 2
+		s.submitAndFollow(env, Callbacks{Windows: func(windows []stats.Window) {
 			pause(env, time.Second)
 			if windows[0].K == 3 {
 				panic("as told")
@@ -87,9 +87,9 @@ func TestEachPartOfAPushReachesItsCallback(t *testing.T) {
 func TestHowOftenASessionSubscribes(t *testing.T) {
 	// in returns how many subscriptions the gate receives within d.
 	in := func(s *stage, d time.Duration) int {
-		before := len(s.after)
+		before := len(s.subscribedAfter)
 		s.sleep(d)
-		return len(s.after) - before
+		return len(s.subscribedAfter) - before
 	}
 	playExact(t, func(s *stage) {
 		require.Equal(s.run, 12, in(s, time.Minute), "the session subscribes after each 5 s of silence")
@@ -97,24 +97,24 @@ func TestHowOftenASessionSubscribes(t *testing.T) {
 			s.push(status(n + 1))
 			require.Zero(s.run, in(s, 3*time.Second), "no subscription while pushes arrive")
 		}
-		s.push(ending(11))
+		s.push(finalPush(11))
 		s.sleep(6 * time.Second)
 		require.Equal(s.run, 4, in(s, time.Minute), "after the result, three times within the gate timeout")
-	}, func(s *stage, env core.Env) { s.follow(env, Callbacks{}) })
+	}, func(s *stage, env core.Env) { s.submitAndFollow(env, Callbacks{}) })
 	playExact(t, func(s *stage) { require.InDelta(s.run, 10, in(s, time.Second), 1) },
-		func(s *stage, env core.Env) { s.follow(env, Callbacks{}) }, "client/impatient")
+		func(s *stage, env core.Env) { s.submitAndFollow(env, Callbacks{}) }, "client/impatient")
 }
 
 func TestASessionShowsARefusalWhileItLasts(t *testing.T) {
 	playExact(t, idle, func(s *stage, env core.Env) {
-		session := s.follow(env, Callbacks{})
+		session := s.submitAndFollow(env, Callbacks{})
 		pause(env, 3*time.Second)
 		require.NoError(s.run, session.Refusal())
 		require.Equal(s.run, 2*time.Second, session.Silent().Truncate(time.Second))
-		s.full = true
+		s.refusesAsBusy = true
 		pause(env, time.Minute)
 		require.ErrorIs(s.run, session.Refusal(), rpc.Busy)
-		require.InDelta(s.run, 60, s.at.counters.callsFailed.Load(), 25, "it waits a second on average")
+		require.InDelta(s.run, 60, s.underTest.counters.callsFailed.Load(), 25, "it waits a second on average")
 		s.world.Partition([]string{"g"}, []string{"c"})
 		pause(env, 10*time.Second)
 		require.NoError(s.run, session.Refusal(), "silence is no refusal")
@@ -129,9 +129,9 @@ func TestSeparateOutagesDoNotAddUpToTheGateTimeout(t *testing.T) {
 			s.world.Heal()
 			s.sleep(10 * time.Second)
 		}
-		s.push(ending(1))
+		s.push(finalPush(1))
 	}, func(s *stage, env core.Env) {
-		_, err := s.follow(env, Callbacks{}).Wait(env.Context())
+		_, err := s.submitAndFollow(env, Callbacks{}).Wait(env.Context())
 		require.NoError(s.run, err)
 	})
 }
@@ -142,7 +142,7 @@ func TestAClosedSessionLeavesNothingBehind(t *testing.T) {
 		require.ErrorIs(s.run, s.pushErr, rpc.NotFound)
 	}, func(s *stage, env core.Env) {
 		before := s.client.Tasks()
-		session := s.follow(env, Callbacks{})
+		session := s.submitAndFollow(env, Callbacks{})
 		pause(env, time.Second)
 		session.Close()
 		session.Close()
@@ -159,18 +159,18 @@ func TestASessionWarnsOfARestoredGateAndSubscribesAtOnce(t *testing.T) {
 		s.push(status(1), status(2))
 		s.last = 1 // the gate now reports push 1 as its latest
 		s.sleep(6 * time.Second)
-		require.Equal(s.run, []uint64{0, 2, 1}, s.after)
+		require.Equal(s.run, []uint64{0, 2, 1}, s.subscribedAfter)
 		require.NoError(s.run, s.seen.Logged("WARN the gate has an earlier state of the job than it had reported"))
-	}, func(s *stage, env core.Env) { s.follow(env, Callbacks{}) })
+	}, func(s *stage, env core.Env) { s.submitAndFollow(env, Callbacks{}) })
 }
 
 func TestAClientMayTakeOnePushAtATime(t *testing.T) {
 	playExact(t, func(s *stage) { require.EqualValues(s.run, 1, s.push(status(1), status(2))) },
-		func(s *stage, env core.Env) { s.follow(env, Callbacks{}) }, "client/takes-one-push")
+		func(s *stage, env core.Env) { s.submitAndFollow(env, Callbacks{}) }, "client/takes-one-push")
 }
 
-// another returns a second client on the user's node.
-func (s *stage) another(env core.Env, gates core.Address) *Client {
+// newClient returns a second client on the user's node.
+func (s *stage) newClient(env core.Env, gates core.Address) *Client {
 	config := DefaultConfig()
 	config.Listen, config.Gate = "c:0", gates
 	c, err := New(env, config)
@@ -182,14 +182,14 @@ func (s *stage) another(env core.Env, gates core.Address) *Client {
 func TestEveryCallFindsTheGateThatResponds(t *testing.T) {
 	playExact(t, idle, func(s *stage, env core.Env) {
 		const gates = "nobody:1,g:1"
-		_, err := s.another(env, gates).Submit(env.Context(), "key", protocol.JobSpec{})
+		_, err := s.newClient(env, gates).Submit(env.Context(), "key", protocol.JobSpec{})
 		require.NoError(s.run, err)
-		_, err = s.another(env, gates).Cancel(env.Context(), "j", "")
+		_, err = s.newClient(env, gates).Cancel(env.Context(), "j", "")
 		require.NoError(s.run, err)
-		changed, err := s.another(env, gates).Change(env.Context(), protocol.Change{Job: "j"})
+		changed, err := s.newClient(env, gates).Change(env.Context(), protocol.Change{Job: "j"})
 		require.NoError(s.run, err)
 		require.Len(s.run, changed.Workflows, 1)
-		_, err = s.at.Change(env.Context(), protocol.Change{Job: "k", Key: 8})
+		_, err = s.underTest.Change(env.Context(), protocol.Change{Job: "k", Key: 8})
 		require.ErrorIs(s.run, err, rpc.NotFound)
 		require.NotZero(s.run, s.changeKeys[0])
 		require.Equal(s.run, []uint64{s.changeKeys[0], s.changeKeys[0], 8}, s.changeKeys)
@@ -199,7 +199,7 @@ func TestEveryCallFindsTheGateThatResponds(t *testing.T) {
 // A kept file is the file of results that a gate keeps for a finished job.
 func TestAKeptFileIsReadInParts(t *testing.T) {
 	playExact(t, idle, func(s *stage, env core.Env) {
-		got, err := s.at.KeptFile(env.Context(), "j")
+		got, err := s.underTest.KeptFile(env.Context(), "j")
 		require.NoError(s.run, err)
 		require.Equal(s.run, keptFile, string(got))
 	})
@@ -221,7 +221,7 @@ func (refusedEndpoint) Send(context.Context, core.Address, core.Message) error {
 
 func TestASubmissionEndsWhenAllGatesRefuseTheCertificate(t *testing.T) {
 	playExact(t, idle, func(s *stage, env core.Env) {
-		c := s.another(refusingEnv{env}, "g:1,g:2,g:3")
+		c := s.newClient(refusingEnv{env}, "g:1,g:2,g:3")
 		_, err := c.Submit(env.Context(), "key", protocol.JobSpec{})
 		require.ErrorIs(s.run, err, core.ErrRefused)
 		require.LessOrEqual(s.run, c.counters.callsFailed.Load(), uint64(3))
@@ -238,12 +238,12 @@ func TestAClientThatCannotServeSaysWhy(t *testing.T) {
 			{func(c *Config) { c.GateTimeout = time.Millisecond }, "gate timeout is 1ms, must be 0 for none, or 1s"},
 			{func(*Config) {}, "listen on c:1: "},
 		} {
-			config := s.at.config
+			config := s.underTest.config
 			c.change(&config)
 			_, err := New(env, config)
 			require.ErrorContains(s.run, err, "client: "+c.want)
 		}
-		config := s.at.config
+		config := s.underTest.config
 		config.Listen = "c:2"
 		c, err := New(roletest.WithClosedEndpoints(env), config)
 		require.NoError(s.run, err)
@@ -297,12 +297,12 @@ func TestEachEndOfASessionIsNoted(t *testing.T) {
 		}, []int{1, 1, 0}, 45 * time.Second},
 		// How often each fact is noted: GateGone (the gate was silent for too long), Unfollowed (the session has
 		// stopped subscribing) and NotFinished (the gate no longer knows the job).
-		"the job is gone": {func(s *stage) { s.forgot = true }, []int{0, 0, 1}, 5 * time.Second},
-		"it is another's": {func(s *stage) { s.foreign = true }, []int{0, 1, 0}, 5 * time.Second},
+		"the job is gone": {func(s *stage) { s.forgotJob = true }, []int{0, 0, 1}, 5 * time.Second},
+		"it is another's": {func(s *stage) { s.foreignJob = true }, []int{0, 1, 0}, 5 * time.Second},
 	} {
 		playExact(t, c.happen, func(s *stage, env core.Env) {
-			s.at.config.CallTimeout = time.Second
-			session := s.follow(env, Callbacks{})
+			s.underTest.config.CallTimeout = time.Second
+			session := s.submitAndFollow(env, Callbacks{})
 			_, err := session.Wait(env.Context())
 			require.Error(s.run, err)
 			require.InDelta(s.run, c.after+time.Second, session.Silent(), float64(2*time.Second), name)
@@ -321,9 +321,9 @@ func TestAClientThatStopsGivesUpACallbackThatIsStuck(t *testing.T) {
 		s.sleep(time.Minute)
 		require.NoError(s.run, s.seen.Logged("INFO leaving waits for=1 subscriptions'", "INFO client stopped"))
 		require.Empty(s.run, roletest.Facts[fact.Unfollowed](&s.seen), "its user has not closed the session")
-		require.Error(s.run, s.at.ctx.Err())
+		require.Error(s.run, s.underTest.ctx.Err())
 	}, func(s *stage, env core.Env) {
-		s.follow(env, Callbacks{Status: func(protocol.JobStatus) { pause(env, time.Hour) }})
+		s.submitAndFollow(env, Callbacks{Status: func(protocol.JobStatus) { pause(env, time.Hour) }})
 	})
 }
 

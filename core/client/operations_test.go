@@ -54,7 +54,7 @@ func TestOperationsOfSession(t *testing.T) {
 	need.Long(t)
 	ops.Check(t, func() *Session { return newLoopedSession(t) },
 		ops.Returns(ops.Named("Status", func(s *Session) (uint64, error) { return receive(s, status(1)) })),
-		ops.Returns(ops.Named("Final", func(s *Session) (uint64, error) { return receive(s, ending(2)) })),
+		ops.Returns(ops.Named("Final", func(s *Session) (uint64, error) { return receive(s, finalPush(2)) })),
 		ops.Named("Wait", func(s *Session, ctx context.Context) error { _, err := s.Wait(ctx); return err }),
 		ops.Named("Subscribe", func(s *Session, name string) error {
 			_, err := s.Subscribe(name, Callbacks{Status: func(protocol.JobStatus) {}})

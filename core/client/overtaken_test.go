@@ -23,14 +23,14 @@ func TestTheOpenSessionSubscribesLast(t *testing.T) {
 		(&stage{last: 7}).play(r, sim.Config{Stalls: sim.Quiet()}, idle, func(s *stage, env core.Env) {
 			silent, err := env.Listen("tcp", "c:9")
 			require.NoError(r, err)
-			c := s.another(env, silent.Addr()+",g:1")
+			c := s.newClient(env, silent.Addr()+",g:1")
 			closed := c.Attach("j", 7)
 			pause(env, time.Second)
 			closed.Close()
 			c.gates.Called(silent.Addr(), core.ErrElapsed) // another call has found the second gate
 			c.Attach("j", 0)
 			pause(env, c.config.CallTimeout-time.Second/2)
-			require.Equal(r, []uint64{0, 7, 0}, s.after) // the push after which each subscription begins
+			require.Equal(r, []uint64{0, 7, 0}, s.subscribedAfter) // the push after which each subscription begins
 		})
 	})
 }

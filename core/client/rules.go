@@ -55,7 +55,7 @@ func (r *rules) returned(c duty.Call) {
 		r.Owe(core.Obligation{
 			Name: "the gate learns which pushes a session lacks", Subject: s.job,
 			Done:   func() bool { return !r.behind[s] || s.closed || s.err != nil },
-			Served: func() bool { return s.overtaken },
+			Served: func() bool { return s.mustResubscribe },
 		})
 	}
 }

@@ -35,10 +35,10 @@ type Session struct {
 	err         error   // why there will be no result
 	refusal     error   // why the gate refused the last call
 	closed      bool
-	// overtaken means that the session must subscribe again. A late call of an earlier, closed session of the job may
-	// have changed the push number from which the gate sends.
-	overtaken     bool
-	subscriptions []*Subscription
+	// mustResubscribe means that the session must subscribe again. A late call of an earlier, closed session of the job
+	// may have changed the push number from which the gate sends.
+	mustResubscribe bool
+	subscriptions   []*Subscription
 }
 
 // Job returns the job's id.
@@ -184,7 +184,7 @@ func (s *Session) subscribeLoop() {
 		c.subscribeCalled(s)
 		switch {
 		case err == nil:
-			err = s.confirmed(answer, after)
+			err = s.checkSubscribed(answer, after)
 		case errors.Is(err, rpc.NotFound):
 			err = fmt.Errorf("%w: %w", ErrNotFinished, err)
 		case rpc.IsPermanent(err): // for example, the job belongs to another client
@@ -244,11 +244,11 @@ func isAnswer(err error) bool {
 	return errors.As(err, &answer) && answer.Code != rpc.StandBy
 }
 
-// confirmed checks that the response to a subscription comes from the gate that has the job. If another client has
-// submitted the job, the session learns the gate's boot id from the first response. That first response is an error if
-// the gate's last push number is less than after, because the session would ignore the pushes up to after as
+// checkSubscribed checks that the response to a subscription comes from the gate that has the job. If another client
+// has submitted the job, the session learns the gate's boot id from the first response. That first response is an error
+// if the gate's last push number is less than after, because the session would ignore the pushes up to after as
 // duplicates.
-func (s *Session) confirmed(answer protocol.Subscribed, after uint64) error {
+func (s *Session) checkSubscribed(answer protocol.Subscribed, after uint64) error {
 	s.mu.Lock()
 	s.lastMessage = s.client.env.Now()
 	s.mu.Unlock()
@@ -285,7 +285,7 @@ func (s *Session) hasMessageAfter(since core.Instant) bool {
 // subscribeAgain has the session repeat its subscription at once.
 func (s *Session) subscribeAgain() {
 	s.mu.Lock()
-	s.overtaken = true
+	s.mustResubscribe = true
 	s.mu.Unlock()
 	s.signal.Notify()
 }
@@ -294,7 +294,7 @@ func (s *Session) subscribeAgain() {
 func (s *Session) position() (after uint64, ended, closed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.overtaken = false
+	s.mustResubscribe = false
 	return s.last, s.totals.Final != nil, s.closed
 }
 
@@ -304,7 +304,7 @@ func (s *Session) awaitSilence(silence time.Duration) {
 	since := s.client.env.Now()
 	for s.client.ctx.Err() == nil {
 		s.mu.Lock()
-		lastMessage, over := max(s.lastMessage, since), s.closed || s.overtaken
+		lastMessage, over := max(s.lastMessage, since), s.closed || s.mustResubscribe
 		s.mu.Unlock()
 		left := lastMessage.Add(silence).Sub(s.client.env.Now())
 		if over || left <= 0 {

@@ -16,8 +16,8 @@ func breakChecks() []check {
 	}
 }
 
-// tailClasses lists the priority classes in which lostTail sends its messages, in turn.
-var tailClasses = [...]core.Class{core.Critical, core.Low}
+// sentClasses lists the priority classes in which lostTail sends its messages, in turn.
+var sentClasses = [...]core.Class{core.Critical, core.Low}
 
 // lostTail checks that a broken connection loses only its tail, the last messages that were sent on it. It cuts the
 // connection several times while numbered messages are sent. Messages must arrive in order and never twice. After a
@@ -33,12 +33,12 @@ func lostTail(k *kit) []Node {
 				if n%(each/(cuts+1)) == each/(cuts+1)-1 && n < each-1 {
 					k.Cut(env, "a", "b")
 				}
-				for _, class := range tailClasses {
+				for _, class := range sentClasses {
 					indefinite += k.sendOnce(env, e, b, numbered(class, n))
 				}
 			}
 			k.finish(env, e, b, each)
-			for _, class := range tailClasses {
+			for _, class := range sentClasses {
 				bound := cuts + indefinite
 				k.must(gaps[class] <= bound, "%v has %d gaps after %d breaks", class, gaps[class], bound)
 			}
@@ -73,7 +73,7 @@ func (k *kit) sendOnce(env core.Env, e core.Endpoint, to core.Address, m core.Me
 func (k *kit) finish(env core.Env, e core.Endpoint, to core.Address, end int) {
 	k.Helper()
 	for range 1000 {
-		for _, class := range tailClasses {
+		for _, class := range sentClasses {
 			k.sendOnce(env, e, to, numbered(class, end))
 		}
 		ctx, cancel := env.WithTimeout(background(), 100*time.Millisecond)
@@ -101,7 +101,7 @@ func (k *kit) receiveTails(e core.Endpoint, end int, gaps *[core.ClassCount]int)
 		}
 		next[m.Class] = n + 1
 		complete := true
-		for _, class := range tailClasses {
+		for _, class := range sentClasses {
 			complete = complete && next[class] > end
 		}
 		if complete {

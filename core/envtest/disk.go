@@ -23,8 +23,8 @@ func CheckDisk(disk core.Disk) error {
 		{"a file replaces another one", (*diskChecks).replaces},
 		{"an open file survives its name", (*diskChecks).outlivesItsName},
 		{"what is not there is not found", (*diskChecks).notFound},
-		{"a name with a folder is refused", (*diskChecks).refuses},
-		{"a closed file cannot be used", (*diskChecks).closes},
+		{"a name with a folder is refused", (*diskChecks).refusesBadNames},
+		{"a closed file cannot be used", (*diskChecks).failsAfterClose},
 	} {
 		if err := check.run(&diskChecks{disk}); err != nil {
 			return fmt.Errorf("%s: %w", check.name, err)
@@ -163,7 +163,7 @@ func (c *diskChecks) notFound() error {
 	return nil
 }
 
-func (c *diskChecks) refuses() error {
+func (c *diskChecks) refusesBadNames() error {
 	for _, name := range []string{"", ".", "..", "../a", "a/b", "/a", `a\b`, "c:"} {
 		if _, err := c.disk.Create(name); !errors.Is(err, fs.ErrInvalid) {
 			return fmt.Errorf("create %q: error %w, want fs.ErrInvalid", name, err)
@@ -172,7 +172,7 @@ func (c *diskChecks) refuses() error {
 	return nil
 }
 
-func (c *diskChecks) closes() error {
+func (c *diskChecks) failsAfterClose() error {
 	f, err := c.disk.Create("a")
 	if err != nil {
 		return err

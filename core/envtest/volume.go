@@ -61,12 +61,12 @@ func (k *kit) exchange(each int, before func(p *party, n int), after func(p *par
 func (p *party) send(before func(n int)) {
 	for n := range p.each {
 		before(n)
-		for _, class := range tailClasses {
+		for _, class := range sentClasses {
 			p.sendOnce(p.env, p.endpoint, p.peer, numbered(class, n))
 		}
 	}
 	for range 1000 {
-		for _, class := range tailClasses {
+		for _, class := range sentClasses {
 			p.sendOnce(p.env, p.endpoint, p.peer, numbered(class, p.each))
 		}
 		if p.answered.Wait(background(), 100*time.Millisecond) == nil {
@@ -95,7 +95,7 @@ func (p *party) receive() {
 			p.gaps++
 		}
 		*next = n + 1
-		if p.next[tailClasses[0]] > p.each && p.next[tailClasses[1]] > p.each {
+		if p.next[sentClasses[0]] > p.each && p.next[sentClasses[1]] > p.each {
 			_ = p.endpoint.Send(background(), m.Sender, core.Message{}) // if this reply is lost, the peer resends
 		}
 	}

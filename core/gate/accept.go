@@ -18,7 +18,7 @@ import (
 // submit accepts a job that a client submits, or recognises a repeated submission by its idempotency key. The key, the
 // job and its first status are stored in one step, before the response is sent.
 func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
-	spec, err := t.config.complete(in.Spec)
+	spec, err := t.config.completeSpec(in.Spec)
 	err = cmp.Or(err, job.CheckName("key", in.Key), checkUnattended(in.CancelUnattended))
 	if err != nil {
 		t.counters.submitsRefused.Add(1)
@@ -70,7 +70,7 @@ func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, client string)
 	defer t.mu.Unlock()
 	t.expireKeys()
 	_, failure := t.writer.Failure()
-	key, known := t.keys.find(in.Key, func(o owner) bool { return t.config.isOwn(o, client) })
+	key, known := t.keys.find(in.Key, func(o owner) bool { return t.config.belongsTo(o, client) })
 	switch id := key.Job; {
 	case known && key.Digest != wanted:
 		return t.jobs[id], known, rpc.Errorf(rpc.Conflict, "key %q: the key names a job with another specification",

@@ -25,7 +25,7 @@ func goodJob() protocol.JobSpec {
 
 func TestASubmissionIsCompletedWithTheGatesDefaults(t *testing.T) {
 	g := &services{config: DefaultConfig()}
-	got, err := g.config.complete(goodJob())
+	got, err := g.config.completeSpec(goodJob())
 	require.NoError(t, err)
 	require.Equal(t, 3*time.Second+g.config.DeadlineSlack, got.Deadline)
 	require.Equal(t, g.config.ResultWait, got.ResultWait)
@@ -35,7 +35,7 @@ func TestASubmissionIsCompletedWithTheGatesDefaults(t *testing.T) {
 	own.Deadline, own.ResultWait, own.Stuck = time.Minute, time.Second, time.Minute
 	own.Windows = stats.DefaultConfig()
 	own.Windows.Size = time.Second
-	kept, err := g.config.complete(own)
+	kept, err := g.config.completeSpec(own)
 	require.NoError(t, err)
 	require.Equal(t, own, kept)
 }
@@ -44,7 +44,7 @@ func TestASubmissionThatCannotRunIsRefused(t *testing.T) {
 	g := &services{config: DefaultConfig()}
 	spec := goodJob()
 	spec.Workflows[0].Target.URL = "ftp://target/"
-	_, err := g.config.complete(spec)
+	_, err := g.config.completeSpec(spec)
 	var field *jobspec.Error
 	require.ErrorAs(t, err, &field)
 	require.Equal(t, "workflows[0].http.url", field.Field)
@@ -56,7 +56,7 @@ func TestTheDefaultDeadlineCoversAWholeChainOfWorkflows(t *testing.T) {
 	last := spec.Workflows[0]
 	last.Name, last.After = "last", []string{"wf"}
 	spec.Workflows = append(spec.Workflows, last)
-	got, err := g.config.complete(spec)
+	got, err := g.config.completeSpec(spec)
 	require.NoError(t, err)
 	require.Equal(t, 2*spec.Workflows[0].Plan.Duration+g.config.DeadlineSlack, got.Deadline)
 }
@@ -68,7 +68,7 @@ func TestADefaultDeadlineLeavesTimeForThePausesOfTheLastIterations(t *testing.T)
 	target.Iteration = &load.Iteration{Steps: []load.Step{
 		{Name: "open", Target: *target, Pause: 2 * time.Minute}, {Name: "read", Target: *target, Pause: time.Minute},
 	}}
-	got, err := g.config.complete(spec)
+	got, err := g.config.completeSpec(spec)
 	require.NoError(t, err)
 	require.Equal(t, 3*time.Second+3*time.Minute+g.config.DeadlineSlack, got.Deadline)
 }

@@ -22,7 +22,7 @@ import (
 // one of its workflows as completed.
 func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+		runScript(r, nil, func(s *stage) {
 			s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Deadline = time.Hour
 				w := spec.Workflows[0]
@@ -33,7 +33,7 @@ func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 					spec.Workflows = append(spec.Workflows, w)
 				}
 			})
-			s.unanswered = 3
+			s.adoptionsLost = 3
 			s.register(8)
 			s.sleep(time.Minute)
 			require.Greater(r, len(s.adopted), 1, "the shares do not fit in one message")
@@ -48,12 +48,12 @@ func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 func TestACancelledJobIsHandedOverAsEnded(t *testing.T) {
 	type state struct{ hasLedger, isCancelled bool }
 	for _, c := range []state{{false, false}, {false, true}, {true, false}, {true, true}} {
-		simtest.CheckWith(t, once, func(r *check.Run) {
+		simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 			var disk *memory.Disk
 			if c.hasLedger {
 				disk = &memory.Disk{}
 			}
-			playOn(r, disk, nil, func(s *stage) {
+			runScriptOn(r, disk, nil, func(s *stage) {
 				s.sleep(time.Second)
 				job := s.job().Job
 				if c.isCancelled {
@@ -71,8 +71,8 @@ func TestACancelledJobIsHandedOverAsEnded(t *testing.T) {
 // The new manager learns from its workers how the load ended, so the result that the previous manager never sent still
 // arrives.
 func TestAnEndedJobIsHandedOverWhileItLacksAResult(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) { spec.Deadline = 5 * time.Second }).Job
 			s.sleep(10 * time.Second)
 			require.Equal(r, protocol.JobTimeout, s.status(job).State)
@@ -91,13 +91,13 @@ func TestAnEndedJobIsHandedOverWhileItLacksAResult(t *testing.T) {
 
 // The manager takes no new work before it has all jobs that the response to its registration names.
 func TestAJobThatEndsWhileAManagerRegistersIsHandedOver(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
 			var named []string
 			s.observe = func(event any) {
 				if f, is := event.(fact.State); is && f.To == protocol.JobCancelled {
-					named = s.program.term.Load().requireAdoption("dc", false)
+					named = s.underTest.term.Load().requireAdoption("dc", false)
 				}
 			}
 			s.cancel(job)
@@ -112,8 +112,8 @@ func TestAJobThatEndsWhileAManagerRegistersIsHandedOver(t *testing.T) {
 
 // The gate has received all measurements of a worker's load, but a new manager does not know how that load ended.
 func TestACompleteResultOutlivesItsManager(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job("second").Job
 			s.end(job, "wf")
 			s.register(8)
@@ -126,10 +126,10 @@ func TestACompleteResultOutlivesItsManager(t *testing.T) {
 }
 
 func TestANewManagerDoesNotWaitToAdoptAJobThatHasEnded(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			job := s.job().Job
-			s.unanswered = 1000
+			s.adoptionsLost = 1000
 			require.Equal(r, []string{job}, s.register(8).Adopt)
 			s.end(job, "wf")
 			s.sleep(time.Second)

@@ -38,11 +38,11 @@ func (l *contested) Lease(ctx context.Context, c ledger.Candidate, d time.Durati
 
 // gateState is a state in which a gate gets requests.
 type gateState struct {
-	name  string
-	leads bool // the gate certainly leads, so it may give binding responses
-	alone bool // the gate has no ledger
-	never bool // the gate has never led, so there are no jobs
-	enter func(s *stage, l *contested, disk *memory.Disk)
+	name     string
+	leads    bool // the gate certainly leads, so it may give binding responses
+	alone    bool // the gate has no ledger
+	neverLed bool // the gate has never led, so there are no jobs
+	enter    func(s *stage, l *contested, disk *memory.Disk)
 }
 
 // hangs is a latency so long that a write to the ledger never completes during a test.
@@ -57,13 +57,13 @@ var gateStates = []gateState{
 		s.sleep(time.Second)
 	}},
 	{name: "leads", leads: true},
-	{name: "never led", never: true},
+	{name: "never led", neverLed: true},
 	{name: "led before", enter: func(s *stage, l *contested, _ *memory.Disk) {
 		l.other = true
 		s.sleep(defaultLease)
 	}},
 	{name: "lost its lease", enter: func(s *stage, l *contested, _ *memory.Disk) {
-		l.lost = true
+		l.leaseLost = true
 		s.sleep(defaultLease)
 	}},
 	{name: "is restoring", enter: func(s *stage, _ *contested, disk *memory.Disk) {
@@ -100,8 +100,8 @@ func claimLedger(s *stage, _ *contested, disk *memory.Disk) {
 
 // gateRequest is a request about a job.
 type gateRequest struct {
-	method string
-	of     func(job, key string) wire.Message // builds the request
+	method     string
+	newMessage func(job, key string) wire.Message // builds the request
 }
 
 // promisesNothing reports whether the response to a request only describes the present, so that the lease is enough for
@@ -140,7 +140,7 @@ var gateRequests = []gateRequest{
 			Reports: []protocol.Report{{Worker: "w", Incarnation: 9, Entries: []stats.Entry{entry}}},
 		}
 	}},
-	{protocol.MethodStreamClose, func(job, _ string) wire.Message { return (&stage{}).closeOf(job, "wf") }},
+	{protocol.MethodStreamClose, func(job, _ string) wire.Message { return (&stage{}).closeRequest(job, "wf") }},
 	{protocol.MethodStreamRefused, func(job, _ string) wire.Message {
 		return &protocol.Refused{Stream: streamIn(job), Worker: "w", Incarnation: 9}
 	}},
@@ -170,7 +170,7 @@ func TestKeptResultsDoNotDependOnTheStateOfTheGate(t *testing.T) {
 	}
 }
 
-func streamIn(job string) stats.Stream { return (&stage{}).closeOf(job, "wf").Stream }
+func streamIn(job string) stats.Stream { return (&stage{}).closeRequest(job, "wf").Stream }
 
 // gateAnswers lists a gate's response to each request in each state. Where a row has three responses, they are for a
 // running, an ended and an unknown job. "marks" means that the gate has acknowledged a worker's entries. "-" means no
@@ -326,13 +326,13 @@ var subjects = [3]string{"running", "ended", "unknown"}
 // answerTo makes one request to a new gate in a state.
 func (state *gateState) answerTo(t *testing.T, request gateRequest, job string) (answer string) {
 	t.Helper()
-	simtest.CheckWith(t, once, func(r *check.Run) {
-		lease, disk := &contested{other: state.never}, &memory.Disk{}
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
+		lease, disk := &contested{other: state.neverLed}, &memory.Disk{}
 		given := disk
 		if state.alone {
 			given = nil
 		}
-		playOn(r, given, func(c *Config) {
+		runScriptOn(r, given, func(c *Config) {
 			c.Retention, c.KeyMemory = time.Hour, time.Hour
 			if c.Ledger != nil {
 				lease.Ledger, c.Ledger = c.Ledger, lease
@@ -340,7 +340,7 @@ func (state *gateState) answerTo(t *testing.T, request gateRequest, job string) 
 		}, func(s *stage) {
 			s.sleep(time.Second)
 			ids := map[string]string{"unknown": "j"}
-			if !state.never {
+			if !state.neverLed {
 				ids["ended"] = s.submit("ended", func(*protocol.JobSpec) {}).Job
 				s.end(ids["ended"], "wf") // reports the workflow wf as completed
 				ids["running"] = s.submit("running", func(*protocol.JobSpec) {}).Job
@@ -348,7 +348,7 @@ func (state *gateState) answerTo(t *testing.T, request gateRequest, job string) 
 			if state.enter != nil {
 				state.enter(s, lease, disk)
 			}
-			answer = s.answerTo(request.method, request.of(ids[job], job))
+			answer = s.answerTo(request.method, request.newMessage(ids[job], job))
 		})
 	})
 	return answer
@@ -362,12 +362,12 @@ func (s *stage) answerTo(method string, request wire.Message) string {
 	case *protocol.NextAttempt:
 		request.Term = s.term
 	}
-	before, marks := s.program.term.Load().taken(), len(s.marks)
+	before, marks := s.underTest.term.Load().taken(), len(s.marks)
 	_, err := call[protocol.Taken](s, method, request) // Taken is a response without content
 	var refusal *rpc.RemoteError
 	switch {
 	case errors.As(err, &refusal):
-		require.Equal(s.run, before, s.program.term.Load().taken(), "%s was refused", method)
+		require.Equal(s.run, before, s.underTest.term.Load().taken(), "%s was refused", method)
 		return refusal.Code.Error()
 	case len(s.marks) > marks:
 		return "marks"

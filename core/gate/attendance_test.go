@@ -34,20 +34,20 @@ func (s *stage) subscribe(job string) {
 }
 
 func TestAJobThatNoClientFollowsIsCancelled(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.abandoned()
 			s.sleep(15 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
 			s.subscribe(job)
 			s.sleep(time.Second)
-			s.deaf = true // the client stops responding to pushes
+			s.ignoresPushes = true // the client stops responding to pushes
 			s.sleep(15 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State, "the client has been silent for less than 20 s")
 			s.sleep(8 * time.Second)
 			require.Equal(r, protocol.JobCompleting, s.status(job).State)
 			require.Equal(r, "cancelled: no client has followed it for 20s", s.status(job).Message)
-			require.Equal(r, protocol.JobCancelled, s.ended[0].State, "its load is stopped")
+			require.Equal(r, protocol.JobCancelled, s.jobEnds[0].State, "its load is stopped")
 		})
 	})
 }
@@ -62,12 +62,12 @@ func TestAJobThatIsFollowedContinues(t *testing.T) {
 			}
 			said := s.status(job).Totals.OK
 			// Report one more request, so that the gate has something to push.
-			s.say(s.closeOf(job, "wf").Stream, said+1, said, 1)
+			s.sendEntry(s.closeRequest(job, "wf").Stream, said+1, said, 1)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simtest.CheckWith(t, few, func(r *check.Run) {
-				play(r, nil, func(s *stage) {
+			simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+				runScript(r, nil, func(s *stage) {
 					job := s.abandoned()
 					for range 10 {
 						s.sleep(10 * time.Second)
@@ -82,8 +82,8 @@ func TestAJobThatIsFollowedContinues(t *testing.T) {
 
 // Clients cannot reach a suspended gate, and must not lose their jobs because of it.
 func TestTimeInWhichTheGateWasSuspendedDoesNotCount(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.abandoned()
 			s.sleep(10 * time.Second)
 			s.gate.Pause()
@@ -98,8 +98,8 @@ func TestTimeInWhichTheGateWasSuspendedDoesNotCount(t *testing.T) {
 }
 
 func TestAJobWithoutCancelUnattendedMayBeLeftAlone(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Deadline, spec.Stuck = 2*time.Hour, time.Hour
 				spec.Workflows[0].Plan = load.Plan{Rate: load.Rate{Count: 1, Per: time.Minute}, Duration: time.Hour}

@@ -26,7 +26,7 @@ func leading(r *check.Run, env core.Env, config Config) *term {
 
 // withJobs runs a script with a gate that has little memory, and n jobs. None of their tasks run.
 func withJobs(t *testing.T, n int, script func(r *check.Run, env core.Env, g *term, jobs []*driver)) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		w := r.World(sim.Config{StepLimit: time.Minute})
 		w.Workload(w.AddNode("g", func(core.Env) {}), "script", func(env core.Env) {
 			config := DefaultConfig()
@@ -34,7 +34,7 @@ func withJobs(t *testing.T, n int, script func(r *check.Run, env core.Env, g *te
 			g := leading(r, env, config)
 			var jobs []*driver
 			for i := range n {
-				spec, err := g.config.complete(goodJob())
+				spec, err := g.config.completeSpec(goodJob())
 				require.NoError(r, err)
 				j, _, err := g.accept(&protocol.Submit{Key: fmt.Sprint(i), Spec: spec}, spec, "")
 				require.NoError(r, err)

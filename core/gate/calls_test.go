@@ -17,11 +17,11 @@ import (
 // client. s.job submits a job with the workflow "wf" and the further workflows that it names, and waits until their
 // attempts are open. s.end reports a workflow as completed.
 func TestClosingAStreamIsIdempotent(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job()
 			for range 3 {
-				_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job.Job, "wf"))
+				_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job.Job, "wf"))
 				require.NoError(r, err)
 				s.sleep(2 * time.Second)
 			}
@@ -36,8 +36,8 @@ func TestClosingAStreamIsIdempotent(t *testing.T) {
 
 // If a peer asks to close a stream that it may not close, the gate refuses and continues to run.
 func TestAManagerCannotCloseAStreamThatItDoesNotOwn(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job()
 			for _, c := range []struct {
 				name   string
@@ -50,7 +50,7 @@ func TestAManagerCannotCloseAStreamThatItDoesNotOwn(t *testing.T) {
 				{"a previous incarnation's", func(c *protocol.CloseStream) { c.Incarnation = 8 }, rpc.NotFound},
 				{"under a stale token", func(c *protocol.CloseStream) { c.Token = 0 }, rpc.NotOwner},
 			} {
-				request := s.closeOf(job.Job, "wf")
+				request := s.closeRequest(job.Job, "wf")
 				c.change(request)
 				_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, request)
 				require.ErrorIs(r, err, c.want, c.name)
@@ -62,8 +62,8 @@ func TestAManagerCannotCloseAStreamThatItDoesNotOwn(t *testing.T) {
 
 // The result wait is how long the gate waits for other datacenters after a workflow's first result.
 func TestTheResultWaitOfAWorkflowStartsAtItsOwnFirstResult(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job("second")
 			s.end(job.Job, "wf")
 			s.sleep(5 * time.Second) // five times the result wait: the second workflow has not ended
@@ -76,12 +76,12 @@ func TestTheResultWaitOfAWorkflowStartsAtItsOwnFirstResult(t *testing.T) {
 }
 
 func TestAClientThatComesBackGetsWhatItMissed(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		change := func(c *Config) {
 			c.PushTimeout, c.RetryLongest = 500*time.Millisecond,
 				500*time.Millisecond
 		}
-		play(r, change, func(s *stage) {
+		runScript(r, change, func(s *stage) {
 			job := s.job("second")
 			subscribe := func(after uint64) uint64 {
 				answer, err := call[protocol.Subscribed](s, protocol.MethodSubscribe,
@@ -92,12 +92,12 @@ func TestAClientThatComesBackGetsWhatItMissed(t *testing.T) {
 			last := subscribe(0)
 			s.sleep(time.Second)
 			require.Len(r, s.pushed, int(last))
-			s.deaf = true // the client stops responding to pushes
+			s.ignoresPushes = true // the client stops responding to pushes
 			s.end(job.Job, "wf")
 			s.sleep(10 * time.Second)
 			// The gate has ended the task that pushes to the client, whose name is p.
 			require.NotContains(r, s.gate.Tasks(), "job/"+job.Job+"/to/p", "it was given up")
-			s.deaf = false
+			s.ignoresPushes = false
 			require.Greater(r, subscribe(last), last)
 			s.end(job.Job, "second")
 			s.sleep(time.Second)
@@ -111,8 +111,8 @@ func TestAClientThatComesBackGetsWhatItMissed(t *testing.T) {
 
 // The response to earlier pushes says nothing about a subscription that was made after they were sent.
 func TestAClientThatRewindsDuringAPushGetsAllPushesAgain(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
 			// Subscribe again from the start, before the response to the first pushes.
 			s.before = func() {
@@ -137,8 +137,8 @@ func TestAClientThatRewindsDuringAPushGetsAllPushesAgain(t *testing.T) {
 }
 
 func TestAFinishedJobLeavesNothingBehind(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			s.sleep(time.Second)
 			before := s.gate.Tasks()
 			job := s.job()
@@ -153,12 +153,12 @@ func TestAFinishedJobLeavesNothingBehind(t *testing.T) {
 
 // A client that does not respond does not keep the task of a forgotten job alive: the call to that client ends, too.
 func TestAFinishedJobLeavesNothingBehindForAnUnresponsiveClient(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			s.sleep(time.Second)
 			before := s.gate.Tasks()
 			job := s.job()
-			s.deaf = true
+			s.ignoresPushes = true
 			_, err := call[protocol.Subscribed](s, protocol.MethodSubscribe, &protocol.Subscribe{Job: job.Job})
 			require.NoError(r, err)
 			s.sleep(9 * time.Second) // during the second call, which gets no response either
@@ -170,8 +170,8 @@ func TestAFinishedJobLeavesNothingBehindForAnUnresponsiveClient(t *testing.T) {
 }
 
 func TestAGateThatIsAskedToStopEndsAllItsTasks(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(c *Config) { c.StopWithin = 2 * time.Second }, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, func(c *Config) { c.StopWithin = 2 * time.Second }, func(s *stage) {
 			job := s.job()
 			_, err := call[protocol.Subscribed](s, protocol.MethodSubscribe, &protocol.Subscribe{Job: job.Job})
 			require.NoError(r, err)
@@ -184,15 +184,15 @@ func TestAGateThatIsAskedToStopEndsAllItsTasks(t *testing.T) {
 
 // Two processes may have one name, for example two clients that use the same configuration.
 func TestTheGateDistinguishesProcessesWithTheSameName(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			s.register(7)
 			endpoint, err := s.env.Listen("tcp", "p:2")
 			require.NoError(r, err)
 			namesake := &stage{run: r, env: s.env}
 			namesake.node, err = rpc.New(s.env, endpoint, rpc.Config{})
 			require.NoError(r, err)
-			namesake.handle()
+			namesake.addHandlers()
 			s.env.Go("serve namesake", func() { _ = namesake.node.Serve(s.env.Context()) })
 			_, err = call[protocol.JobStatus](namesake, protocol.MethodStatus, &protocol.StatusRequest{Job: "none"})
 			require.ErrorIs(r, err, rpc.NotFound)
@@ -212,20 +212,20 @@ func TestTheGateDistinguishesProcessesWithTheSameName(t *testing.T) {
 // before its manager has closed the stream. They must not be lost, so the gate responds with Busy and the sender
 // retries.
 func TestCountsThatArriveBeforeTheCloseAreAskedForAgain(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
 			s.subscribe(job)
 			counts := &protocol.Refused{
-				Stream: s.closeOf(job, "wf").Stream, Worker: "w", Incarnation: 9, Cumulative: stats.Counts{OK: 3},
+				Stream: s.closeRequest(job, "wf").Stream, Worker: "w", Incarnation: 9, Cumulative: stats.Counts{OK: 3},
 			}
 			_, err := call[protocol.Taken](s, protocol.MethodStreamRefused, counts)
 			require.ErrorIs(r, err, rpc.Busy)
-			_, err = call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
+			_, err = call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, "wf"))
 			require.NoError(r, err)
 			_, err = call[protocol.Taken](s, protocol.MethodStreamRefused, counts)
 			require.NoError(r, err)
-			lost := s.lost(job)
+			lost := s.cancelAndGetLost(job)
 			require.Len(r, lost, 1)
 			require.True(r, lost[0].Answered) // the worker has reported its counts after the close
 			require.Equal(r, uint64(3), lost[0].Refused.OK)

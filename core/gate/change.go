@@ -31,6 +31,6 @@ func (t *term) admitChange(d *driver, spec *protocol.JobSpec) error {
 		return rpc.Errorf(rpc.NotPermitted, "the jobs of %s would plan %s, and %d a second are allowed %s", d.Group,
 			rateText(others+wanted), rights.Rate, t.config.limitText("--client-rate"))
 	}
-	d.admitted = wanted
+	d.admittedRate = wanted
 	return nil
 }

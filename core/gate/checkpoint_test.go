@@ -13,13 +13,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// In these tests, playOn runs a script against a gate whose ledger is on disk. The stage s plays both manager and
+// In these tests, runScriptOn runs a script against a gate whose ledger is on disk. The stage s plays both manager and
 // client, and s.ended has the gate's requests to end a job. With Faults.Full at 1000 (per thousand), every write finds
 // the disk full.
 func TestAManagerLearnsThatTheLedgerCannotBeWritten(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			s.register(7) // registers a manager with boot ID 7
 			disk.Faults.Full = 1000
 			hello := hello("dc", 8)
@@ -42,14 +42,14 @@ func (s *stage) cancelUnsaved(disk *memory.Disk, job string) {
 		_, _ = call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
 	})
 	s.sleep(time.Second)
-	require.Len(s.run, s.ended, 1)
+	require.Len(s.run, s.jobEnds, 1)
 }
 
 // The new manager cannot lead before the ledger can be written, but its workers can stop.
 func TestEachManagerStopsTheLoadOfACancellationThatCannotBeStored(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			job := s.job().Job // submits a job, and waits until its attempts are open
 			s.cancelUnsaved(disk, job)
 			for i := range 2 { // the second manager registers after the job's end, which is not stored yet
@@ -57,9 +57,9 @@ func TestEachManagerStopsTheLoadOfACancellationThatCannotBeStored(t *testing.T) 
 				_, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &hello)
 				require.ErrorIs(r, err, rpc.Busy)
 				s.sleep(time.Second)
-				require.Len(r, s.ended, 2+i)
+				require.Len(r, s.jobEnds, 2+i)
 				s.sleep(DefaultConfig().CancelWait)
-				require.Len(r, s.ended, 2+i)
+				require.Len(r, s.jobEnds, 2+i)
 			}
 		})
 	})
@@ -67,16 +67,16 @@ func TestEachManagerStopsTheLoadOfACancellationThatCannotBeStored(t *testing.T) 
 
 // The client may learn how the job has ended without repeating its request.
 func TestAGateThatTakesOverLearnsOfACancellationFromItsDatacenters(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		started := check.Draw(r, "the load had started", true, false)
 		disk := &memory.Disk{}
-		playOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
-			s.full = !started // if the datacenter has no room, the job stays in the queue
+		runScriptOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+			s.noRoom = !started // if the datacenter has no room, the job stays in the queue
 			job := s.job().Job
 			s.cancelUnsaved(disk, job)
 			s.gate.Crash()
 			disk.Faults.Full = 0
-			s.full, s.cancelled = false, !started // cancelled: the datacenter knows of the cancellation
+			s.noRoom, s.cancelled = false, !started // cancelled: the datacenter knows of the cancellation
 			s.gate.Restart()
 			s.sleep(time.Second)
 			s.register(7)
@@ -101,32 +101,32 @@ func (s *stage) result(result protocol.Result) {
 }
 
 func TestLoadStopsWithItsJobAlthoughTheEndCannotBeStored(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			s.submit("k", func(spec *protocol.JobSpec) {
 				// Stuck is how long a workflow may make no progress before it is given up.
 				spec.Stuck, spec.Deadline = 3*time.Second, time.Hour
 				spec.Workflows[0].Plan.Duration = time.Minute
 			})
 			disk.Faults.Full = 1000
-			s.beat(10 * time.Second)
-			require.Len(r, s.ended, 1)
-			require.Equal(r, protocol.JobTimeout, s.ended[0].State)
+			s.sendHeartbeats(10 * time.Second)
+			require.Len(r, s.jobEnds, 1)
+			require.Equal(r, protocol.JobTimeout, s.jobEnds[0].State)
 		})
 	})
 }
 
 // The job is first in the queue, but its dispatch waits for a slow ledger write. The cancellation arrives meanwhile.
 func TestAJobThatIsCancelledWhileItsTurnWaitsForTheLedgerIsNotDispatched(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			s.register(7)
 			s.sleep(time.Second)
 			disk.Faults.Latency = 2 * time.Second
 			s.cancel(s.submitNow(submission("k")))
-			s.beat(6 * time.Second)
+			s.sendHeartbeats(6 * time.Second)
 			require.Equal(r, protocol.JobCancelled, s.states[len(s.states)-1].To)
 			require.Empty(r, s.dispatched)
 		})

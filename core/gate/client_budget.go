@@ -46,7 +46,7 @@ func (t *term) usage(group string) (jobs int, rate float64) {
 
 // highestRate returns the job's highest rate, including a change of the rate that the gate has accepted. Called under
 // the term's lock.
-func (h *handle) highestRate() float64 { return max(h.admitted, highestRate(*h.view.Load().Spec)) }
+func (h *handle) highestRate() float64 { return max(h.admittedRate, highestRate(*h.view.Load().Spec)) }
 
 func rateText(rate float64) string {
 	if math.IsInf(rate, 1) {
@@ -58,13 +58,13 @@ func rateText(rate float64) string {
 // highestRate returns how many iterations a second a job can start, if all of its workflows run at once.
 func highestRate(spec protocol.JobSpec) (sum float64) {
 	for i := range spec.Workflows {
-		sum += highestOf(spec.Workflows[i].Plan)
+		sum += peakRateOf(spec.Workflows[i].Plan)
 	}
 	return sum
 }
 
-// highestOf returns the most iterations a second that one workflow's plan can start.
-func highestOf(p load.Plan) float64 {
+// peakRateOf returns the most iterations a second that one workflow's plan can start.
+func peakRateOf(p load.Plan) float64 {
 	if p.Closed { // a closed model: a fixed number of users
 		return float64(p.Users()) / p.Pause.Seconds() // +Inf without a pause
 	}

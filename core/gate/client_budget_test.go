@@ -32,7 +32,7 @@ func TestTheHighestRateOfAPlan(t *testing.T) {
 		{slow, 20},
 		{load.WithUsers(load.Stage{From: 1, To: 1, For: time.Minute}), math.Inf(1)},
 	} {
-		require.InDelta(t, c.want, highestOf(c.plan), 1e-9, "%+v", c.plan)
+		require.InDelta(t, c.want, peakRateOf(c.plan), 1e-9, "%+v", c.plan)
 	}
 }
 
@@ -43,7 +43,7 @@ func TestAClientsJobsAndTotalRateAreLimited(t *testing.T) {
 		submit := func(owner, key string, rate uint64) (*driver, error) {
 			spec := goodJob()
 			spec.Workflows[0].Plan.Rate = load.PerSecond(rate)
-			spec, err := g.config.complete(spec)
+			spec, err := g.config.completeSpec(spec)
 			require.NoError(r, err)
 			j, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner)
 			return j, err
@@ -84,7 +84,7 @@ func TestAChangeOfRateMustStayWithinTheClientsRateLimit(t *testing.T) {
 		g.config.ClientRate = 25 // a job plans 10/s
 		var jobs []*driver
 		for _, key := range []string{"1", "2"} {
-			spec, err := g.config.complete(goodJob())
+			spec, err := g.config.completeSpec(goodJob())
 			require.NoError(r, err)
 			d, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, "ann")
 			require.NoError(r, err)

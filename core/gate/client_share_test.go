@@ -58,7 +58,7 @@ func flood(r *check.Run, g *term, owner string, size int) (accepted int, err err
 	for {
 		spec := goodJob()
 		spec.Workflows[0].Target.Body = []byte(strings.Repeat("x", size))
-		spec, err := g.config.complete(spec)
+		spec, err := g.config.completeSpec(spec)
 		require.NoError(r, err)
 		key := fmt.Sprint(owner, accepted)
 		if _, _, err = g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner); err != nil {
@@ -88,13 +88,13 @@ func TestRetriesOfRefusedSubmissionsAreSpacedApart(t *testing.T) {
 // Clients belong to groups, which take turns in the queue. If a failover reset their order, the group with the most
 // jobs in the queue would go first after every failover.
 func TestTheQueueOrderOfGroupsSurvivesAFailover(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			submit := func(owner, key string) string {
-				g, spec := s.program.term.Load(), goodJob()
+				g, spec := s.underTest.term.Load(), goodJob()
 				spec.Datacenters, spec.Workflows[0].Target.URL = []string{"dc"}, "http://"+key+"/"
-				spec, _ = g.config.complete(spec)
+				spec, _ = g.config.completeSpec(spec)
 				d, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner)
 				require.NoError(r, err)
 				g.drive(d)

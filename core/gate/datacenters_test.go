@@ -12,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// threeCenters submits a job of one request a second for 90 s in three datacenters, whose managers the test plays. The
-// job's ResultWait is 30 s. It returns once the gate has told the datacenters to start the load.
-func (s *stage) threeCenters() (job string) {
+// submitInThreeDCs submits a job of one request a second for 90 s in three datacenters, whose managers the test plays.
+// The job's ResultWait is 30 s. It returns once the gate has told the datacenters to start the load.
+func (s *stage) submitInThreeDCs() (job string) {
 	for _, dc := range []string{"a", "b", "c"} {
 		reply, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, new(hello(dc, 7)))
 		require.NoError(s.run, err)
@@ -33,7 +33,7 @@ func (s *stage) threeCenters() (job string) {
 
 // endIn has a datacenter end its only attempt, and report how it ended.
 func (s *stage) endIn(job, datacenter string, end protocol.EndState, why string) {
-	closing := s.closeOf(job, "wf")
+	closing := s.closeRequest(job, "wf")
 	closing.Stream.Datacenter = datacenter
 	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, closing)
 	require.NoError(s.run, err)
@@ -45,9 +45,9 @@ func (s *stage) endIn(job, datacenter string, end protocol.EndState, why string)
 }
 
 func TestADatacenterThatLostItsWorkersDoesNotCutTheOthersShort(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			job := s.threeCenters()
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			job := s.submitInThreeDCs()
 			s.endIn(job, "a", protocol.EndLost, "worker w left")
 			s.sleep(85 * time.Second)
 			require.False(r, s.status(job).State.Terminal(), "b and c have load to send")
@@ -62,9 +62,9 @@ func TestADatacenterThatLostItsWorkersDoesNotCutTheOthersShort(t *testing.T) {
 
 // The wait for results starts with the first result, however many follow.
 func TestTheWaitForTheLastDatacenterStartsAtTheFirstResult(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			job := s.threeCenters()
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			job := s.submitInThreeDCs()
 			s.sleep(90 * time.Second)
 			s.endIn(job, "a", protocol.EndCompleted, "")
 			s.sleep(20 * time.Second)
@@ -80,9 +80,9 @@ func TestTheWaitForTheLastDatacenterStartsAtTheFirstResult(t *testing.T) {
 }
 
 func TestAFailedDatacenterDoesNotShortenTheWaitForTheOthers(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			job := s.threeCenters()
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			job := s.submitInThreeDCs()
 			s.endIn(job, "a", protocol.EndFailed, "no such engine")
 			s.sleep(110 * time.Second)
 			require.False(r, s.status(job).State.Terminal())
@@ -96,12 +96,12 @@ func TestAFailedDatacenterDoesNotShortenTheWaitForTheOthers(t *testing.T) {
 }
 
 func TestAJobThatTimesOutInTheQueueSaysWhatItWaitedFor(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Datacenters, spec.Deadline = []string{"dc", "elsewhere"}, 5*time.Second
 			}).Job
-			s.beat(5 * time.Second)
+			s.sendHeartbeats(5 * time.Second)
 			require.Equal(r, protocol.JobTimeout, s.status(job).State)
 			require.Equal(r, "wf did not start in datacenter dc, elsewhere: given up after 5s in the queue, "+
 				"waiting for datacenter elsewhere, which has no manager", s.status(job).Message)

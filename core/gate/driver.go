@@ -165,7 +165,7 @@ func (d *driver) refuseUnstored(promises []promise) {
 func (d *driver) moment() job.Now {
 	now := job.Now{
 		Time: d.now(), Clock: jobclock.Exactly(d.clock), Level: d.levelNow(), Contact: d.lastContact(),
-		Stored: d.feed.through, Delivered: d.feed.delivered(), Wall: stats.At(d.env.Wall()),
+		Stored: d.feed.sendLimit, Delivered: d.feed.delivered(), Wall: stats.At(d.env.Wall()),
 	}
 	if d.writer == nil {
 		now.Stored = math.MaxUint64

@@ -81,7 +81,7 @@ func (r *driverRules) checkShared() {
 	if len(d.replaced) > 0 {
 		r.Fail("a job is woken for a new manager", "job %s sleeps, but has new managers: %v", d.ID, d.replaced)
 	}
-	if level := d.job.Moment().Level; level != d.levelNow() {
+	if level := d.job.LatestStep().Level; level != d.levelNow() {
 		r.Fail("a job is woken for a new level", "job %s sleeps at level %v, expected %v", d.ID, level, d.levelNow())
 	}
 	if d.writing != nil && d.writing.written.Load() {
@@ -89,7 +89,7 @@ func (r *driverRules) checkShared() {
 			len(d.writing.promises))
 	}
 	for _, datacenter := range d.unadopted {
-		if !r.calls(datacenter) {
+		if !r.isCalling(datacenter) {
 			r.Fail("an adoption that a manager expects is under way",
 				"job %s has no call to %s: none waits for the ledger, and none of the tasks %v runs", d.ID, datacenter,
 				r.tasks[datacenter])
@@ -119,7 +119,7 @@ func (r *driverRules) checkOwned() {
 		r.AssertWakesBy(now.Add(due.Sub(d.now())), "a timer wakes a job for its next decision", d.ID)
 	}
 	if d.writer != nil && d.writing == nil {
-		if len(d.held) > 0 || d.lastPush > d.feed.through {
+		if len(d.held) > 0 || d.lastPush > d.feed.sendLimit {
 			r.AssertWakesBy(now.Add(maxUnstored), "a timer stores what a job has promised", d.ID)
 		}
 		if d.urgent {
@@ -161,8 +161,8 @@ func (r *driverRules) holds(is func(promise) bool) bool {
 	return slices.ContainsFunc(r.d.held, is) || r.d.writing != nil && slices.ContainsFunc(r.d.writing.promises, is)
 }
 
-// calls reports whether a call to the manager of a datacenter is under way, or waits for the ledger.
-func (r *driverRules) calls(datacenter string) bool {
+// isCalling reports whether a call to the manager of a datacenter is under way, or waits for the ledger.
+func (r *driverRules) isCalling(datacenter string) bool {
 	return slices.ContainsFunc(r.tasks[datacenter], r.Runs) || r.holds(func(p promise) bool {
 		return slices.ContainsFunc(p.Calls, func(c job.Call) bool { return c.Datacenter == datacenter })
 	})
@@ -222,7 +222,7 @@ func (r *driverRules) oweNotice(n notice, after job.Event) {
 			return r.notices[n] || d.members.leaders[n.Datacenter].Incarnation != n.manager ||
 				!d.job.HasDecision(n.Decision)
 		},
-		Served: func() bool { return r.calls(n.Datacenter) },
+		Served: func() bool { return r.isCalling(n.Datacenter) },
 	})
 }
 
@@ -283,7 +283,7 @@ func (r *driverRules) subscribed(s *subscription, has uint64) {
 		Name: "a subscribed client gets every stored push, until a call to it fails", Subject: d.ID,
 		Done: func() bool { return f.stale || f.failed && !isSubscribed() },
 		// A gap that also covers pushes which are not stored yet waits for the next checkpoint.
-		Served: func() bool { return d.job.Accounting().Pushes.Count(f.has, d.feed.through) == 0 && isSubscribed() },
+		Served: func() bool { return d.job.Accounting().Pushes.Count(f.has, d.feed.sendLimit) == 0 && isSubscribed() },
 	})
 }
 

@@ -82,7 +82,7 @@ func (e *election) renew() {
 	sent := e.env.Now()
 	ctx, cancel := e.env.WithTimeout(e.env.Context(), e.length/renewals)
 	defer cancel()
-	returned := e.rules.calling()
+	returned := e.rules.beforeLeaseCall()
 	holder, err := e.ledger.Lease(ctx, e.self, e.length)
 	returned(holder, err)
 	switch {
@@ -159,7 +159,7 @@ func (e *election) lead(t *term) {
 		return
 	}
 	e.env.Log().Info("this gate leads", "jobs", len(t.order))
-	t.obey(t.stops.list()) // cancel the jobs whose cancellations the ledger may not have yet
+	t.applyStops(t.stops.list()) // cancel the jobs whose cancellations the ledger may not have yet
 	t.begin()
 }
 

@@ -22,17 +22,17 @@ import (
 // leased is a ledger that grants its lease to its only gate. Once lost is set, all calls for the lease fail.
 type leased struct {
 	ledger.Ledger
-	lost    bool
-	now     func() core.Instant
-	renewed core.Instant // when the lease was last granted; recorded only if now is set
+	leaseLost bool
+	now       func() core.Instant
+	renewedAt core.Instant // when the lease was last granted; recorded only if now is set
 }
 
 func (l *leased) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (ledger.Candidate, error) {
-	if l.lost {
+	if l.leaseLost {
 		return ledger.Candidate{}, errors.New("no answer")
 	}
 	if l.now != nil {
-		l.renewed = l.now()
+		l.renewedAt = l.now()
 	}
 	return c, nil
 }
@@ -42,27 +42,27 @@ func (l *leased) Release(context.Context, ledger.Candidate) error { return nil }
 // If the gate fake repeating its requests to adopt a job, a manager that has switched to the next gate could adopt an
 // outdated state of the job.
 func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		lease := &leased{}
 		change := func(c *Config) {
 			lease.Ledger, c.Ledger = c.Ledger, lease
 			c.RetryFirst, c.RetryLongest = 20*time.Millisecond, 20*time.Millisecond
 			c.DispatchTimeout = 50 * time.Millisecond
 		}
-		playOn(r, &memory.Disk{}, change, func(s *stage) {
+		runScriptOn(r, &memory.Disk{}, change, func(s *stage) {
 			lease.now = s.env.Now
 			s.sleep(time.Second)
 			s.job() // submits a job
 			const many = 10_000
-			s.unanswered = many // this many adoption requests get no response; each request counts it down
+			s.adoptionsLost = many // this many adoption requests get no response; each request counts it down
 			s.register(8)
 			s.sleep(defaultLease)
-			require.Less(r, s.unanswered, many)
-			lease.lost = true
-			s.sleep(lease.renewed.Add(defaultLease*(100-leaseMargin)/100 + 100*time.Millisecond).Sub(s.env.Now()))
-			before := s.unanswered
+			require.Less(r, s.adoptionsLost, many)
+			lease.leaseLost = true
+			s.sleep(lease.renewedAt.Add(defaultLease*(100-leaseMargin)/100 + 100*time.Millisecond).Sub(s.env.Now()))
+			before := s.adoptionsLost
 			s.sleep(defaultLease)
-			require.Equal(r, before, s.unanswered)
+			require.Equal(r, before, s.adoptionsLost)
 			_, err := call[protocol.JobStatus](s, protocol.MethodStatus, &protocol.StatusRequest{Job: "j"})
 			require.ErrorIs(r, err, rpc.StandBy)
 		})
@@ -95,28 +95,28 @@ func (f *foreign) Release(context.Context, ledger.Candidate) error {
 }
 
 func TestAGateThatCannotReadTheLedgerLeavesItToAnother(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		fake := &foreign{}
-		playOn(r, &memory.Disk{}, func(c *Config) { fake.Ledger, c.Ledger = c.Ledger, fake }, func(s *stage) {
+		runScriptOn(r, &memory.Disk{}, func(c *Config) { fake.Ledger, c.Ledger = c.Ledger, fake }, func(s *stage) {
 			s.sleep(defaultLease)
 			require.Equal(r, 1, fake.readings)
 			require.Equal(r, 1, fake.released)
 			_, err := call[protocol.JobStatus](s, protocol.MethodStatus, &protocol.StatusRequest{Job: "j"})
 			require.ErrorContains(r, err, "the gate at other:1 leads")
 			// StandsBy says why this gate does not lead.
-			require.Equal(r, "the gate at other:1 leads", s.program.StandsBy())
-			fake.lost = true
+			require.Equal(r, "the gate at other:1 leads", s.underTest.StandsBy())
+			fake.leaseLost = true
 			s.sleep(2 * defaultLease)
-			require.Equal(r, "no gate leads at the moment", s.program.StandsBy())
+			require.Equal(r, "no gate leads at the moment", s.underTest.StandsBy())
 		})
 	})
 }
 
 // Another job with the same idempotency key is refused as a conflict only after the first job is stored.
 func TestAKeyIsInUseOnlyOnceTheLedgerHasItsJob(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			s.register(7)
 			disk.Faults.Full = 1000 // 1000 of 1000 writes find the disk full
 			first, second := goodJob(), goodJob()
@@ -148,10 +148,10 @@ func (*inherited) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) 
 func TestARestartedGateDoesNotNameItselfAsTheLeader(t *testing.T) {
 	fake := &inherited{}
 	change := func(c *Config) { fake.Ledger, c.Ledger = c.Ledger, fake }
-	playExact(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.sleep(time.Second)
-		require.Equal(r, "no gate leads until the lease of its earlier process has ended", s.program.StandsBy())
-		require.NoError(r, s.seen.Logged("INFO no gate leads until the lease of this gate's earlier process has ended"))
+		require.Equal(r, "no gate leads until the lease of its earlier process has ended", s.underTest.StandsBy())
+		require.NoError(r, s.recorder.Logged("INFO no gate leads until the lease of this gate's earlier process has ended"))
 	})
 }
 
@@ -167,7 +167,7 @@ func (s slow) Read(ctx context.Context, each func(string, []byte) error) error {
 
 // A gate that is shutting down has stopped checking its lease, so nothing else would end a term that begins this late.
 func TestATermDoesNotBeginWithRecordsThatArriveAfterItsLease(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		w := r.World(sim.Config{})
 		w.Workload(w.AddNode("g", func(core.Env) {}), "term", func(env core.Env) {
 			config := DefaultConfig()
@@ -176,8 +176,8 @@ func TestATermDoesNotBeginWithRecordsThatArriveAfterItsLease(t *testing.T) {
 			require.NoError(r, err)
 			late := g.term.Load()
 			defer late.cancel()
-			late.until = &atomic.Int64{}
-			late.until.Store(int64(env.Now().Add(defaultLease / 2)))
+			late.leadsUntil = &atomic.Int64{}
+			late.leadsUntil.Store(int64(env.Now().Add(defaultLease / 2)))
 			// claim makes the gate the owner of the ledger, and reads its jobs.
 			require.ErrorContains(r, late.claim(slow{(&memory.Disk{}).Open(env), env}), "its lease has ended")
 		})

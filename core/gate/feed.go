@@ -8,9 +8,9 @@ import (
 
 // feed has the clients that follow a job, and their positions in its pushes. It is guarded by the job's lock.
 type feed struct {
-	// through is the last push that may be sent. A push must be in the ledger first, or a restarted gate could reuse
+	// sendLimit is the last push that may be sent. A push must be in the ledger first, or a restarted gate could reuse
 	// its number for another push.
-	through       uint64
+	sendLimit     uint64
 	subscriptions []*subscription
 }
 
@@ -26,8 +26,8 @@ type subscription struct {
 
 // allow lets the pushes up to a number be sent.
 func (f *feed) allow(through uint64) {
-	if through > f.through {
-		f.through = through
+	if through > f.sendLimit {
+		f.sendLimit = through
 		for _, s := range f.subscriptions {
 			s.signal.Notify()
 		}

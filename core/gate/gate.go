@@ -47,7 +47,7 @@ func New(env core.Env, config Config) (*Gate, error) {
 	}
 	g := &Gate{env: env, config: config, node: node, interim: &interim.Board{}}
 	g.stops.signer = endpoint // The endpoint signs the cancellations that gates exchange.
-	g.handle()
+	g.registerHandlers()
 	if shared, is := config.Ledger.(ledger.Shared); is {
 		g.election = newElection(env, &g.config, shared, node.Addr())
 		g.election.stops = &g.stops
@@ -90,7 +90,7 @@ func (g *Gate) prepareTerm() *term {
 	t := newTerm(g.env, g.config, g.node, &g.counters)
 	t.stops = &g.stops
 	if g.election != nil {
-		t.until = &g.election.until
+		t.leadsUntil = &g.election.until
 		t.ledgerOutage = g.election.outage
 	}
 	g.term.Store(t)
@@ -106,12 +106,13 @@ func (g *Gate) leading() *term {
 	return t
 }
 
-// handle registers the gate's handlers. Each runs in the receiving task and leaves what takes time to a job's driver.
-func (g *Gate) handle() {
+// registerHandlers registers the gate's handlers. Each runs in the receiving task and leaves what takes time to a job's
+// driver.
+func (g *Gate) registerHandlers() {
 	handleInTerm(g, protocol.MethodSubmit, (*term).submit)
 	handleInTerm(g, protocol.MethodSubscribe, (*term).subscribe)
 	rpc.HandleInline(g.node, protocol.MethodStatus, g.answerStatus)
-	handleInTerm(g, protocol.MethodList, (*term).answerList)
+	handleInTerm(g, protocol.MethodList, (*term).handleList)
 	rpc.HandleInline(g.node, protocol.MethodCancel, g.cancel)
 	rpc.HandleInline(g.node, stops.Method, g.exchangeStops)
 	handleInTerm(g, protocol.MethodChange, (*term).changeJob)
@@ -122,7 +123,7 @@ func (g *Gate) handle() {
 	handleInTerm(g, protocol.MethodStreamClose, (*term).closeStream)
 	handleInTerm(g, protocol.MethodNextAttempt, (*term).nextAttempt)
 	handleInTerm(g, protocol.MethodStreamRefused, (*term).refused)
-	kept{g.env, &g.config}.handle(g.node) // serves the stored results of ended jobs
+	keptResults{g.env, &g.config}.handle(g.node) // serves the stored results of ended jobs
 }
 
 // handleInTerm registers a handler that runs while the gate leads.

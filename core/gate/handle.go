@@ -37,10 +37,10 @@ type handle struct {
 	contact atomic.Int64  // when a client was last in contact; see job.Now.Contact
 
 	// Guarded by the mutex mu of services.
-	specBytes int      // memory reserved for the specification; 0 once the job has ended
-	admitted  float64  // the job's highest rate, if a change has set one
-	replaced  []string // datacenters with a new manager that the job has not been told about
-	unadopted []string // datacenters whose manager has not adopted the job yet; includes replaced
+	specBytes    int      // memory reserved for the specification; 0 once the job has ended
+	admittedRate float64  // the job's highest rate, if a change has set one
+	replaced     []string // datacenters with a new manager that the job has not been told about
+	unadopted    []string // datacenters whose manager has not adopted the job yet; includes replaced
 
 	steppedAt core.Instant // time of the job's last step, for the incident record; guarded by mu
 
@@ -162,7 +162,7 @@ func (h *handle) drain() {
 	h.dropEntries()
 	for e, ok := h.events.TryTake(); ok; e, ok = h.events.TryTake() {
 		if e.from != nil && h.ctx.Err() == nil { // otherwise the term has ended, and another gate has the job
-			h.deny(h.ID, e.from)
+			h.replyNoSuchJob(h.ID, e.from)
 		}
 	}
 }

@@ -25,11 +25,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// playExact runs a script once, in a World in which no task is delayed, so that the script can expect exact times and
-// numbers. The gate keeps its jobs for an hour, and takes the given rare branches.
-func playExact(t *testing.T, ledgered bool, change func(*Config), script exactScript, rare ...string) {
+// runExactScript runs a script once, in a World in which no task is delayed, so that the script can expect exact times
+// and numbers. The gate keeps its jobs for an hour, and takes the given rare branches.
+func runExactScript(t *testing.T, ledgered bool, change func(*Config), script exactScript, rare ...string) {
 	t.Helper()
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		var disk *memory.Disk
 		if ledgered {
 			disk = &memory.Disk{}
@@ -40,7 +40,7 @@ func playExact(t *testing.T, ledgered bool, change func(*Config), script exactSc
 				change(c)
 			}
 		}
-		s := &stage{seen: roletest.Recorder{Taken: rare}} // the rare branches that the gate takes
+		s := &stage{recorder: roletest.Recorder{Taken: rare}} // the rare branches that the gate takes
 		s.play(r, sim.Config{Stalls: sim.Quiet()}, disk, configure, func(s *stage) { script(r, s, disk) })
 	})
 }
@@ -70,7 +70,7 @@ func (s *stage) notify(method string, message wire.Message) {
 // inGate starts f as a task on the gate's node, because only such a task may wait for the gate's locks. It then waits
 // briefly, so that f can run.
 func (s *stage) inGate(f func()) {
-	s.program.env.Go("test", f)
+	s.underTest.env.Go("test", f)
 	s.sleep(moment)
 }
 
@@ -102,7 +102,7 @@ var incidents = []struct {
 		unattended.CancelUnattended = time.Millisecond
 		require.ErrorIs(s.run, s.send(protocol.MethodSubmit, unattended), rpc.Invalid)
 		require.ErrorIs(s.run, s.send(protocol.MethodSubmit, submission("k")), rpc.Conflict)
-		require.Len(s.run, s.program.leading().all(), 1)
+		require.Len(s.run, s.underTest.leading().allJobs(), 1)
 	}, counts{"submits_refused": 2}, nil},
 	{"requests are invalid", func(s *stage, job string, _ *memory.Disk) {
 		for _, hello := range []protocol.ManagerHello{
@@ -121,26 +121,26 @@ var incidents = []struct {
 		require.True(s.run, s.register(7).Standby)
 		beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7}
 		require.ErrorIs(s.run, s.send(protocol.MethodManagerHeartbeat, beat), rpc.NotFound)
-		s.say(streamIn(job), 1, 0, 3)
+		s.sendEntry(streamIn(job), 1, 0, 3)
 		require.Zero(s.run, s.status(job).Totals)
 	}, counts{"relays_unregistered": 1}, []string{"INFO manager registered"}},
 	{"entries are of an unknown job", func(s *stage, _ string, _ *memory.Disk) {
-		s.say(streamIn("gone"), 1, 0, 3)
+		s.sendEntry(streamIn("gone"), 1, 0, 3)
 		want := []protocol.Mark{{Stream: streamIn("gone"), Worker: "w", Incarnation: 9, Ended: true}}
 		require.Equal(s.run, want, s.marks)
 	}, counts{"entries_unknown": 1}, nil},
 	{"marks cannot be sent", func(s *stage, _ string, _ *memory.Disk) {
-		s.inGate(func() { relayer{&s.program.leading().services, "nobody"}.Reply(&protocol.Marks{}) })
+		s.inGate(func() { relayer{&s.underTest.leading().services, "nobody"}.Reply(&protocol.Marks{}) })
 	}, counts{"marks_unsent": 1}, nil},
 	{"a client takes no push", func(s *stage, job string, _ *memory.Disk) {
-		s.takesNothing = true
+		s.confirmsNoPush = true
 		s.subscribe(job)
 		s.sleep(moment)
 		require.Equal(s.run, 1, s.batches, "the gate waits before it retries")
-		require.EqualValues(s.run, 1, s.program.leading().budgets.subscribers.Load())
+		require.EqualValues(s.run, 1, s.underTest.leading().budgets.subscribers.Load())
 		s.sleep(5 * time.Second)
 		require.Equal(s.run, 3, s.batches)
-		require.Zero(s.run, s.program.leading().budgets.subscribers.Load())
+		require.Zero(s.run, s.underTest.leading().budgets.subscribers.Load())
 	}, counts{"push_sends_failed": 3, "subscribers_gone": 1}, nil},
 	{"a dispatch fails", func(s *stage, _ string, _ *memory.Disk) {
 		s.dispatchesLost, s.dispatchesFail = 1, true
@@ -154,14 +154,14 @@ var incidents = []struct {
 		s.endRefusal = rpc.NotOwner
 	}, counts{"dispatches_failed": 1}, []string{"INFO job is being ended", "WARN refused method=job.end job="}},
 	{"the disk is full for a while", func(s *stage, job string, disk *memory.Disk) {
-		before, _ := s.program.Commits()
+		before, _ := s.underTest.Commits()
 		disk.Faults.Full = 1000
-		s.say(streamIn(job), 1, 0, 3)
+		s.sendEntry(streamIn(job), 1, 0, 3)
 		s.sleep(4500 * time.Millisecond)
 		other := new(hello("other", 1))
 		require.ErrorIs(s.run, s.send(protocol.MethodManagerRegister, other), rpc.Busy)
 		s.register(7) // The ledger already has this manager.
-		after, _ := s.program.Commits()
+		after, _ := s.underTest.Commits()
 		require.EqualValues(s.run, 5, after-before, "the gate retries the commit once a second")
 		disk.Faults.Full = 0
 	}, counts{}, []string{
@@ -171,7 +171,7 @@ var incidents = []struct {
 	{"another process claims the ledger", func(s *stage, job string, disk *memory.Disk) {
 		s.failure = ledger.ErrFenced
 		claimLedger(s, nil, disk)
-		s.say(streamIn(job), 1, 0, 3)
+		s.sendEntry(streamIn(job), 1, 0, 3)
 		s.sleep(time.Second)
 		require.Empty(s.run, s.gate.Tasks())
 	}, counts{}, []string{"ERROR the ledger cannot be written", "ERROR gate ends error=another process owns"}},
@@ -179,7 +179,7 @@ var incidents = []struct {
 		_ = s.send(protocol.MethodSubmit, &protocol.Submit{})
 		s.gate.Stop()
 		s.sleep(time.Second)
-		require.ErrorIs(s.run, s.program.Ready(), role.ErrStopping)
+		require.ErrorIs(s.run, s.underTest.Ready(), role.ErrStopping)
 	}, counts{"submits_refused": 1}, []string{
 		"INFO leaving waits for=1 jobs to be stored", "INFO gate stopped counters=[submits_refused=1]",
 	}},
@@ -192,7 +192,7 @@ var incidents = []struct {
 		s.endRefusal = rpc.Busy
 		require.Error(s.run, s.send(protocol.MethodCancel, &protocol.Cancel{Job: job}))
 		s.sleep(5 * time.Second)
-		require.Len(s.run, s.ended, 1+DefaultConfig().DispatchTries)
+		require.Len(s.run, s.jobEnds, 1+DefaultConfig().DispatchTries)
 	}, counts{"submits_refused": 1}, []string{
 		"ERROR a job in the ledger cannot be read", "INFO manager registered",
 		"WARN the load of an unreadable job may still run: cancel it again",
@@ -209,16 +209,16 @@ func resubmission() *protocol.Submit {
 func TestEachIncidentIsCountedAndLogged(t *testing.T) {
 	for _, incident := range incidents {
 		t.Run(incident.name, func(t *testing.T) {
-			playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+			runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 				job := s.job().Job
 				incident.happen(s, job, disk)
 				s.sleep(2 * time.Second)
-				require.Equal(r, incident.counts, roletest.Counts(s.program.Counters()))
+				require.Equal(r, incident.counts, roletest.Counts(s.underTest.Counters()))
 				usual := []string{
 					"INFO manager registered datacenter=dc manager=p cores=4",
 					"INFO job accepted job=" + job + " name=job",
 				}
-				require.NoError(r, s.seen.Logged(append(usual, incident.logged...)...))
+				require.NoError(r, s.recorder.Logged(append(usual, incident.logged...)...))
 			})
 		})
 	}
@@ -236,32 +236,32 @@ func TestEachChangeOfTheLeaseIsLoggedOnce(t *testing.T) {
 		*lease = unreleased{}
 		lease.Ledger, c.Ledger = c.Ledger, lease
 	}
-	playExact(t, withLedger, change, func(r *check.Run, s *stage, disk *memory.Disk) {
+	runExactScript(t, withLedger, change, func(r *check.Run, s *stage, disk *memory.Disk) {
 		var log []string
 		expect := func(standsBy string, lines ...string) {
 			s.sleep(defaultLease + defaultLease/renewals)
 			log = append(log, lines...)
-			require.NoError(r, s.seen.Logged(log...))
-			require.Equal(r, standsBy, s.program.StandsBy())
+			require.NoError(r, s.recorder.Logged(log...))
+			require.Equal(r, standsBy, s.underTest.StandsBy())
 		}
 		expect("", "INFO this gate leads jobs=0")
 		lease.other = true
 		expect("the gate at other:1 leads", "INFO another gate leads address=other:1",
 			"WARN the gate stands by: its lease has ended")
-		require.Nil(r, s.program.States())
-		require.Nil(r, s.program.Datacenters())
+		require.Nil(r, s.underTest.States())
+		require.Nil(r, s.underTest.Datacenters())
 		require.Len(r, s.gate.Tasks(), 2, "the tasks of its term have ended: %v", s.gate.Tasks())
 		lease.other = false
 		expect("", "INFO this gate leads")
-		require.Nil(r, s.program.election.leader.Load())
+		require.Nil(r, s.underTest.election.leader.Load())
 		claimLedger(s, nil, disk)
 		s.causeCommit()
 		expect("", "ERROR the ledger cannot be written", "ERROR the gate stands by error=", "INFO this gate leads")
-		lease.lost = true
+		lease.leaseLost = true
 		expect("no gate leads at the moment", "WARN the ledger does not respond: no gate can begin to lead",
 			"WARN the gate stands by: its lease has ended")
-		require.Error(r, s.program.Ready())
-		lease.lost = false
+		require.Error(r, s.underTest.Ready())
+		lease.leaseLost = false
 		expect("", "INFO this gate leads")
 		s.gate.Stop()
 		expect("no gate leads at the moment", "WARN the lease was not released", "INFO gate stopped")
@@ -276,7 +276,7 @@ type countedLeases struct {
 
 func (l *countedLeases) Lease(ctx context.Context, c ledger.Candidate, d time.Duration) (ledger.Candidate, error) {
 	l.calls++
-	if l.lost {
+	if l.leaseLost {
 		return l.leased.Lease(ctx, c, d) // leased is the ledger that contested wraps
 	}
 	return l.contested.Lease(ctx, c, d)
@@ -290,7 +290,7 @@ func TestAStandbyGatePollsTheLeaseAndRemembersTheLeader(t *testing.T) {
 		*lease = countedLeases{}
 		lease.Ledger, c.Ledger = c.Ledger, lease
 	}
-	playExact(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		callsInALease := func() int {
 			s.sleep(defaultLease)
 			before := lease.calls
@@ -301,12 +301,12 @@ func TestAStandbyGatePollsTheLeaseAndRemembersTheLeader(t *testing.T) {
 		require.Equal(r, renewals, callsInALease())
 		lease.other = true
 		require.Equal(r, 2*renewals, callsInALease())
-		lease.lost = true
+		lease.leaseLost = true
 		s.sleep(defaultLease / 2)
-		require.Equal(r, "the gate at other:1 leads", s.program.StandsBy())
-		lease.lost = false
+		require.Equal(r, "the gate at other:1 leads", s.underTest.StandsBy())
+		lease.leaseLost = false
 		s.sleep(defaultLease / 2)
-		require.NoError(r, s.program.Ready())
+		require.NoError(r, s.underTest.Ready())
 	})
 }
 
@@ -316,9 +316,9 @@ type unclaimable struct{ ledger.Ledger }
 func (unclaimable) Claim(context.Context) (uint64, error) { return 0, ledger.ErrFull }
 
 func TestAGateThatCannotServeSaysWhy(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.sleep(moment)
-		require.Equal(r, gateAt, s.program.Addr())
+		require.Equal(r, gateAt, s.underTest.Addr())
 		for _, c := range []struct {
 			change func(*Config)
 			want   string
@@ -344,19 +344,19 @@ func TestAGateThatCannotServeSaysWhy(t *testing.T) {
 
 // Each rare branch must have an effect. Otherwise a simulation that takes the branch tests less than it reports.
 func TestRareBranchesShrinkTheBoundsOfAJob(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
-		g := s.program.leading()
+		g := s.underTest.leading()
 		require.Equal(r, minQueue, g.find(job).events.Bound())
 		config := g.jobConfig(planOf(stats.DefaultConfig()))
 		// Windows.Held is the number of windows that a job keeps.
 		require.Equal(r, []int{0, stats.FewestHeld, minPushes},
 			[]int{int(config.Windows.ClosingTolerance), int(config.Windows.Held), config.LogPushes})
-		s.deaf = true
+		s.ignoresPushes = true
 		s.subscribe(job)
 		s.sleep(moment)
-		require.Equal(r, counts{"push_sends_failed": 1}, roletest.Counts(s.program.Counters()))
-		s.deaf = false
+		require.Equal(r, counts{"push_sends_failed": 1}, roletest.Counts(s.underTest.Counters()))
+		s.ignoresPushes = false
 		s.sleep(time.Second)
 		require.Len(r, s.pushed, s.batches)
 	}, "gate/short-job-queue", "gate/early-windows", "gate/few-windows", "gate/short-push-log",
@@ -366,14 +366,14 @@ func TestRareBranchesShrinkTheBoundsOfAJob(t *testing.T) {
 // A submission is refused if its idempotency key belongs to a job that is no longer kept, or if its plan is invalid.
 func TestAKeyWhoseJobIsGoneAndAnInvalidPlanAreRefused(t *testing.T) {
 	change := func(c *Config) { c.Retention, c.KeyMemory = 0, time.Hour }
-	playExact(t, inMemory, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.end(s.job().Job, "wf")
 		s.sleep(time.Second)
 		require.ErrorContains(r, s.send(protocol.MethodSubmit, resubmission()), "has ended and is no longer kept")
 		plan := planOf(stats.Config{})
-		_, err := s.program.leading().create(plan)
+		_, err := s.underTest.leading().create(plan)
 		require.ErrorIs(r, err, rpc.Invalid)
-		require.Empty(r, s.program.States())
+		require.Empty(r, s.underTest.States())
 	})
 }
 
@@ -397,13 +397,13 @@ func TestAGateThatLosesItsLeaseWhileItRestoresDoesNotLead(t *testing.T) {
 		lease.contested = contested{other: true}
 		lease.Ledger, c.Ledger = c.Ledger, lease
 	}
-	playExact(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.sleep(moment)
 		lease.other = false
-		lease.wait = func() { _ = s.program.env.Sleep(context.Background(), defaultLease) }
+		lease.wait = func() { _ = s.underTest.env.Sleep(context.Background(), defaultLease) }
 		s.sleep(2 * defaultLease)
-		require.Len(r, s.seen.Lines("WARN the gate stands by: its lease has ended"), 1)
-		require.Empty(r, s.seen.Lines("INFO this gate leads"))
+		require.Len(r, s.recorder.Lines("WARN the gate stands by: its lease has ended"), 1)
+		require.Empty(r, s.recorder.Lines("INFO this gate leads"))
 	})
 }
 

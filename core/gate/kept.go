@@ -20,15 +20,15 @@ type Results interface {
 // maxKeptPart is the maximum number of bytes of a results file in one response.
 const maxKeptPart = core.DefaultMessageLimit / 4
 
-// kept responds to requests for kept results. A standby responds, too: it has the results of the jobs that ended while
-// it was the leader.
-type kept struct {
+// keptResults responds to requests for kept results. A standby responds, too: it has the results of the jobs that ended
+// while it was the leader.
+type keptResults struct {
 	env    core.Env
 	config *Config
 }
 
 // handle registers the handlers. They may read files, so each request has a task.
-func (k kept) handle(node *rpc.Node) {
+func (k keptResults) handle(node *rpc.Node) {
 	rpc.HandleInline(node, protocol.MethodKept, func(_ core.Address, in *protocol.KeptRequest, r rpc.Responder) {
 		k.answer(r, func() { k.list(in, r) })
 	})
@@ -39,7 +39,7 @@ func (k kept) handle(node *rpc.Node) {
 }
 
 // answer runs a handler in a task of its own, or fails the request if the gate keeps no results.
-func (k kept) answer(r rpc.Responder, answer func()) {
+func (k keptResults) answer(r rpc.Responder, answer func()) {
 	if k.config.Results == nil {
 		r.Fail(rpc.Errorf(rpc.NotFound, "this gate keeps no results: start it with --results DIR"))
 		return
@@ -49,7 +49,7 @@ func (k kept) answer(r rpc.Responder, answer func()) {
 
 // list responds with the results that the client may see. ShareLook is the level of sharing at which clients may see
 // the jobs of other clients.
-func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
+func (k keptResults) list(in *protocol.KeptRequest, r rpc.Responder) {
 	limit := int(in.Limit)
 	if limit == 0 || limit > protocol.MaxKeptListed {
 		limit = protocol.MaxKeptListed
@@ -68,7 +68,7 @@ func (k kept) list(in *protocol.KeptRequest, r rpc.Responder) {
 	r.Reply(&list)
 }
 
-func (k kept) send(in *protocol.KeptFileRequest, r rpc.Responder) {
+func (k keptResults) send(in *protocol.KeptFileRequest, r rpc.Responder) {
 	results := k.config.Results.List() // only the list has the teams
 	i := slices.IndexFunc(results, func(result protocol.KeptResult) bool { return result.Job == in.Job })
 	file, client, ok := k.config.Results.Read(in.Job)

@@ -30,7 +30,7 @@ func (shelf) Read(job string) (file []byte, owner string, ok bool) {
 // Kept results are the results of finished jobs, which a gate keeps in its archive. A stage is the scripted peer that
 // calls the gate.
 func TestClientsGetTheirKeptResults(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		w := r.World(sim.Config{})
 		w.AddNode("g", func(env core.Env) {
 			config := DefaultConfig()

@@ -14,8 +14,8 @@ import (
 // if there is a ledger.
 type leadership struct {
 	store.Leader
-	earlier core.Instant // until this time, displaced managers may still respond to workers
-	stored  bool         // all of this is in the ledger
+	displacedUntil core.Instant // until this time, displaced managers may still respond to workers
+	stored         bool         // all of this is in the ledger
 }
 
 const (
@@ -30,9 +30,9 @@ const (
 	driftMargin = 10
 )
 
-// known returns the manager that leads a datacenter, or led it before the gate was restarted. It returns nil if there
-// is no such manager.
-func (m *members) known(datacenter string) *manager {
+// lastLeaderOf returns the manager that leads a datacenter, or led it before the gate was restarted. It returns nil if
+// there is no such manager.
+func (m *members) lastLeaderOf(datacenter string) *manager {
 	if x := m.find(datacenter); x != nil {
 		return x
 	}
@@ -45,7 +45,7 @@ func (m *members) known(datacenter string) *manager {
 // found this gate yet and workers wait for the sender. That can happen after a gate failover, and the workers' load
 // would stop before the leader counts as lost.
 func (m *members) standsBy(hello *protocol.ManagerHello, now core.Instant) bool {
-	x := m.known(hello.Datacenter)
+	x := m.lastLeaderOf(hello.Datacenter)
 	if x == nil || x.Boot == hello.Boot || x.Place == "" || x.leaving || now > m.lostAfter(x) {
 		return false
 	}
@@ -68,13 +68,13 @@ func (m *members) lostAfter(x *manager) core.Instant {
 // failover is costly: all of its jobs move to another manager.
 const lostHeartbeats = 6
 
-// lead makes the sender of hello the leader. It records for how long after lastMessage the previous leader may still
-// respond to workers, unless hello.Place (machine and address) proves that the previous process has ended.
-func (l *leadership) lead(hello *protocol.ManagerHello, lastMessage core.Instant) {
+// setLeader makes the sender of hello the leader. It records for how long after lastMessage the previous leader may
+// still respond to workers, unless hello.Place (machine and address) proves that the previous process has ended.
+func (l *leadership) setLeader(hello *protocol.ManagerHello, lastMessage core.Instant) {
 	if l.Boot != 0 && l.Boot != hello.Boot {
 		l.Displaced = append(l.Displaced, l.Boot)
 		if l.Place != "" && !peers.ProvesEnd(hello.Place, l.Place) {
-			l.earlier = max(l.earlier, lastMessage.Add(l.GateTimeout+l.GateTimeout/driftMargin))
+			l.displacedUntil = max(l.displacedUntil, lastMessage.Add(l.GateTimeout+l.GateTimeout/driftMargin))
 		}
 	}
 	l.Displaced = slices.DeleteFunc(l.Displaced, func(boot uint64) bool { return boot == hello.Boot })

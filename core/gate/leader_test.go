@@ -55,18 +55,18 @@ func TestATermHasOneLeaderAndEarlierLeadersStopRespondingInTime(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	x := m.register("a:1", helloFrom("a", 7), second)
 	require.Equal(t, uint64(1), x.Term)
-	require.Zero(t, x.earlier)
+	require.Zero(t, x.displacedUntil)
 	m.register("a:1", helloFrom("a", 7), 2*second)
 	require.Equal(t, uint64(1), x.Term, "the same process")
 	m.register("a:1", helloFrom("a", 8), 3*second)
 	require.Equal(t, uint64(2), x.Term)
-	require.Zero(t, x.earlier, "its process is gone")
+	require.Zero(t, x.displacedUntil, "its process is gone")
 	m.register("b:1", helloFrom("b", 9), 13*second)
 	require.Equal(t, uint64(3), x.Term)
-	require.Equal(t, 3*second+22*second, x.earlier, "the gate timeout, plus 10% for clock drift")
+	require.Equal(t, 3*second+22*second, x.displacedUntil, "the gate timeout, plus 10% for clock drift")
 	m.register("a:1", helloFrom("a", 8), 14*second)
 	require.Equal(t, uint64(4), x.Term)
-	require.Equal(t, 13*second+22*second, x.earlier)
+	require.Equal(t, 13*second+22*second, x.displacedUntil)
 	require.Equal(t, []uint64{7, 9}, x.Displaced)
 }
 
@@ -75,15 +75,15 @@ func TestAHostNameAloneDoesNotShortenTheWait(t *testing.T) {
 	m := members{silence: 3 * time.Second}
 	x := m.register("a:1", helloFrom("debian 0.0.0.0:7410", 7), second)
 	m.register("b:1", helloFrom("debian 0.0.0.0:7410", 8), 2*second)
-	require.Equal(t, second+22*second, x.earlier)
+	require.Equal(t, second+22*second, x.displacedUntil)
 }
 
 // If a deposed manager could open a new attempt, the leading manager would know nothing of it, and its result would
 // never name the current attempts.
 func TestAManagerThatNoLongerLeadsClosesAndOpensNothing(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			closing := s.closeOf(s.job().Job, "wf")
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			closing := s.closeRequest(s.job().Job, "wf")
 			earlier, later := s.register(7).Term, s.register(8).Term
 			next := &protocol.NextAttempt{Stream: closing.Stream, Token: 1, Worker: "v", Incarnation: 1, Cores: 2}
 			for _, c := range []struct {

@@ -29,19 +29,19 @@ func (l *slowLeases) Lease(ctx context.Context, c ledger.Candidate, d time.Durat
 
 // Another gate may get the lease as soon as it expires by the ledger's clock, which counts from the request.
 func TestALeaseCountsFromItsRequestNotFromTheResponse(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		lease, disk := &slowLeases{}, &memory.Disk{}
 		change := func(c *Config) { lease.Ledger, c.Ledger = c.Ledger, lease }
-		playOn(r, disk, change, func(s *stage) {
+		runScriptOn(r, disk, change, func(s *stage) {
 			lease.now = s.env.Now
 			s.sleep(defaultLease)
 			disk.Faults.Latency = 3 * time.Second
-			before := lease.renewed
-			for lease.renewed == before {
+			before := lease.renewedAt
+			for lease.renewedAt == before {
 				s.sleep(10 * time.Millisecond)
 			}
-			lease.lost = true // from the next call on
-			s.sleep(lease.renewed.Add(defaultLease).Sub(s.env.Now()))
+			lease.leaseLost = true // from the next call on
+			s.sleep(lease.renewedAt.Add(defaultLease).Sub(s.env.Now()))
 			_, err := call[protocol.JobStatus](s, protocol.MethodStatus, &protocol.StatusRequest{Job: "j"})
 			require.ErrorIs(r, err, rpc.StandBy)
 		})

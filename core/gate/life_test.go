@@ -30,8 +30,8 @@ func (s *stage) status(job string) protocol.JobStatus {
 	return status
 }
 
-// beat sends heartbeats of the datacenter for the duration d.
-func (s *stage) beat(d time.Duration) {
+// sendHeartbeats sends heartbeats of the datacenter for the duration d.
+func (s *stage) sendHeartbeats(d time.Duration) {
 	for end := s.env.Now().Add(d); s.env.Now() < end; {
 		_, _ = call[protocol.GateHello](s, protocol.MethodManagerHeartbeat,
 			&protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: 4, Free: 4})
@@ -40,26 +40,26 @@ func (s *stage) beat(d time.Duration) {
 }
 
 func TestACancellationDecidesTheStateOfAJobThatHasNotEnded(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
 			require.Equal(r, protocol.Cancelling{Accepted: true, State: protocol.JobRunning}, s.cancel(job))
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCompleting, s.status(job).State)
-			require.Equal(r, protocol.JobCancelled, s.ended[0].State)
+			require.Equal(r, protocol.JobCancelled, s.jobEnds[0].State)
 			s.end(job, "wf") // the workflow completes, but too late to change the job's state
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCancelled, s.status(job).State)
 			require.Contains(r, s.status(job).Message, "cancelled: by its client")
 			require.True(r, s.cancel(job).Accepted)
-			require.Len(r, s.ended, 1)
+			require.Len(r, s.jobEnds, 1)
 		})
 	})
 }
 
 func TestACancelComesTooLateForAJobThatHasEnded(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
 			s.end(job, "wf")
 			s.sleep(time.Second)
@@ -78,8 +78,8 @@ func TestACancelComesTooLateForAJobThatHasEnded(t *testing.T) {
 }
 
 func TestACancelledJobWaitsForWhatWasMeasuredAndNotForEver(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(c *Config) { c.CancelWait = 3 * time.Second }, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, func(c *Config) { c.CancelWait = 3 * time.Second }, func(s *stage) {
 			job := s.job().Job
 			s.cancel(job)
 			s.sleep(2500 * time.Millisecond)
@@ -91,10 +91,10 @@ func TestACancelledJobWaitsForWhatWasMeasuredAndNotForEver(t *testing.T) {
 }
 
 func TestAClosedAttemptHasOneSuccessor(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
-			request := s.closeOf(job, "wf")
+			request := s.closeRequest(job, "wf")
 			next := func(worker string) (protocol.NextOpened, error) {
 				return call[protocol.NextOpened](s, protocol.MethodNextAttempt, &protocol.NextAttempt{
 					Term:   s.term,
@@ -127,10 +127,10 @@ func TestAClosedAttemptHasOneSuccessor(t *testing.T) {
 }
 
 func TestASuccessorBeginsWhereThePlanIsOnceTheLedgerHasIt(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
-			request := s.closeOf(s.job().Job, "wf")
+		runScriptOn(r, disk, nil, func(s *stage) {
+			request := s.closeRequest(s.job().Job, "wf")
 			closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, request)
 			require.NoError(r, err)
 			began := s.env.Now().Add(closed.Left - 3*time.Second)
@@ -145,13 +145,13 @@ func TestASuccessorBeginsWhereThePlanIsOnceTheLedgerHasIt(t *testing.T) {
 	})
 }
 
-// lost cancels a job and returns the lost attempts in its result.
-func (s *stage) lost(job string) []protocol.LostStream {
+// cancelAndGetLost cancels a job and returns the lost attempts in its result.
+func (s *stage) cancelAndGetLost(job string) []protocol.LostStream {
 	s.cancel(job)
 	s.end(job, "wf")
 	s.sleep(time.Second)
-	require.NotNil(s.run, s.final)
-	return s.final.Lost
+	require.NotNil(s.run, s.finalResult)
+	return s.finalResult.Lost
 }
 
 // When the attempt of a lost worker is closed, AtMost bounds its uncounted requests. The cases: the worker has
@@ -168,17 +168,17 @@ func TestACloseBoundsWhatItsWorkerMaySendUntilItHasStopped(t *testing.T) {
 		"may run for ever":  {func(c *protocol.CloseStream) { c.MayRun = 1 << 62 }, 30, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			simtest.CheckWith(t, few, func(r *check.Run) {
-				play(r, nil, func(s *stage) {
+			simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+				runScript(r, nil, func(s *stage) {
 					job := s.job().Job
 					_, err := call[protocol.Subscribed](s, protocol.MethodSubscribe,
 						&protocol.Subscribe{Job: job})
 					require.NoError(r, err)
-					request := s.closeOf(job, "wf")
+					request := s.closeRequest(job, "wf")
 					c.change(request)
 					_, err = call[protocol.StreamClosed](s, protocol.MethodStreamClose, request)
 					require.NoError(r, err)
-					lost := s.lost(job)
+					lost := s.cancelAndGetLost(job)
 					require.Len(r, lost, 1)
 					require.Equal(r, c.answered, lost[0].Answered)
 					require.InDelta(r, c.atMost, lost[0].AtMost, 4)
@@ -190,11 +190,11 @@ func TestACloseBoundsWhatItsWorkerMaySendUntilItHasStopped(t *testing.T) {
 }
 
 func TestAfterItsPlanAClosedAttemptHasNoSuccessor(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
 			s.sleep(3 * time.Second)
-			closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
+			closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, "wf"))
 			require.NoError(r, err)
 			require.False(r, closed.Next)
 		})
@@ -202,8 +202,8 @@ func TestAfterItsPlanAClosedAttemptHasNoSuccessor(t *testing.T) {
 }
 
 func TestTheJobsPolicyDecidesWhatFollowsTheLossOfAWorker(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			for _, policy := range []protocol.LostPolicy{protocol.LostDegrade, protocol.LostFail} {
 				want := protocol.JobRunning
 				if policy == protocol.LostFail {
@@ -212,7 +212,7 @@ func TestTheJobsPolicyDecidesWhatFollowsTheLossOfAWorker(t *testing.T) {
 				job := s.submit(policy.String(), func(spec *protocol.JobSpec) {
 					spec.LostWorkers, spec.ShareTarget = policy, true
 				}).Job
-				closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
+				closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, "wf"))
 				require.NoError(r, err)
 				require.False(r, closed.Next, policy)
 				s.sleep(time.Second)
@@ -227,8 +227,8 @@ func TestTheJobsPolicyDecidesWhatFollowsTheLossOfAWorker(t *testing.T) {
 	})
 }
 
-// dependents makes a job of three workflows: login, and then browse and order, which depend on login.
-func dependents(spec *protocol.JobSpec) {
+// addDependents makes a job of three workflows: login, and then browse and order, which depend on login.
+func addDependents(spec *protocol.JobSpec) {
 	login := &spec.Workflows[0]
 	login.Name = "login"
 	login.Target.Provide = []load.Provide{{Name: "token", Header: "X-Token"}}
@@ -242,7 +242,7 @@ func dependents(spec *protocol.JobSpec) {
 
 // state reports the end of a workflow to the gate, with its final state and the values that it provides.
 func (s *stage) state(job, workflow string, end protocol.EndState, provided ...load.Value) {
-	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, workflow))
+	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, workflow))
 	require.NoError(s.run, err)
 	attempt := protocol.AttemptEnd{Attempt: 1, Worker: "w", State: end}
 	if end == protocol.EndCompleted {
@@ -257,9 +257,9 @@ func (s *stage) state(job, workflow string, end protocol.EndState, provided ...l
 }
 
 func TestAWorkflowStartsAfterItsDependenciesAndGetsTheirValues(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			job := s.submit("k", dependents).Job
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			job := s.submit("k", addDependents).Job
 			require.Len(r, s.dispatched, 1)
 			s.state(job, "login", protocol.EndCompleted, load.Value{Name: "token", Value: "t1"},
 				load.Value{Name: "not a name", Value: "x"}, load.Value{Name: "sent", Value: "a lie"})
@@ -278,9 +278,9 @@ func TestAWorkflowIsSkippedWhenADependencyDidNotComplete(t *testing.T) {
 		"failed": protocol.EndFailed, "lost all workers that ran it": protocol.EndLost,
 	} {
 		t.Run(name, func(t *testing.T) {
-			simtest.CheckWith(t, few, func(r *check.Run) {
-				play(r, nil, func(s *stage) {
-					job := s.submit("k", dependents).Job
+			simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+				runScript(r, nil, func(s *stage) {
+					job := s.submit("k", addDependents).Job
 					s.state(job, "login", end)
 					require.Len(r, s.dispatched, 1)
 					status := s.status(job)
@@ -295,9 +295,9 @@ func TestAWorkflowIsSkippedWhenADependencyDidNotComplete(t *testing.T) {
 }
 
 func TestAMissingValueFailsTheWorkflowThatNeedsIt(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			job := s.submit("k", dependents).Job
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			job := s.submit("k", addDependents).Job
 			s.state(job, "login", protocol.EndCompleted)
 			require.Len(r, s.dispatched, 1)
 			require.Equal(r, protocol.WorkflowFailed, s.status(job).Workflows[2].State)
@@ -308,8 +308,8 @@ func TestAMissingValueFailsTheWorkflowThatNeedsIt(t *testing.T) {
 }
 
 func TestANewManagerAdoptsTheJobsOfItsPredecessor(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
 			require.Empty(r, s.register(7).Adopt, "the same manager has registered again")
 			require.Equal(r, []string{job}, s.register(8).Adopt)
@@ -321,7 +321,7 @@ func TestANewManagerAdoptsTheJobsOfItsPredecessor(t *testing.T) {
 				Attempt: protocol.Attempt{Attempt: 1, Worker: "w", Incarnation: 9}, Cores: 2,
 			}}, share.Attempts)
 			require.Empty(r, s.register(8).Adopt, "the new manager has adopted the job already")
-			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
+			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, "wf"))
 			require.NoError(r, err)
 			s.register(9)
 			s.sleep(500 * time.Millisecond)
@@ -333,9 +333,9 @@ func TestANewManagerAdoptsTheJobsOfItsPredecessor(t *testing.T) {
 }
 
 func TestAJobWithoutFreeCoresShowsItsQueuePositionAndStartsInTurn(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			s.full = true
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			s.noRoom = true
 			var jobs []string
 			for priority, key := range []string{"low", "high"} {
 				jobs = append(jobs, s.submit(key, func(spec *protocol.JobSpec) {
@@ -346,8 +346,8 @@ func TestAJobWithoutFreeCoresShowsItsQueuePositionAndStartsInTurn(t *testing.T) 
 			require.EqualValues(r, 2, s.status(jobs[0]).Place, "queued behind the job with the higher priority")
 			require.EqualValues(r, 1, s.status(jobs[1]).Place)
 			require.Equal(r, protocol.JobQueued, s.status(jobs[0]).State)
-			s.full, s.dispatched = false, nil
-			s.beat(3 * time.Second)
+			s.noRoom, s.dispatched = false, nil
+			s.sendHeartbeats(3 * time.Second)
 			require.Equal(r, jobs[1], s.dispatched[0].Job)
 			require.Equal(r, protocol.JobRunning, s.status(jobs[0]).State)
 			require.Zero(r, s.status(jobs[0]).Place)
@@ -360,23 +360,24 @@ func TestNoStartWaitsForAJobThatHasEnded(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1000}, func(r *check.Run) {
 		const half = time.Millisecond / 2 // the latency of a message
 		later := half * time.Duration(check.Draw(r, "halves of a millisecond", 0, 2, 3, 4, 5, 6, 7, 8, 9, 10))
-		play(r, nil, func(s *stage) {
+		runScript(r, nil, func(s *stage) {
 			s.sleep(200 * time.Millisecond) // a gate may boot late
-			s.full = true
+			s.noRoom = true
 			due := s.env.Now().Add(2*time.Second + later)
-			s.hesitates = func() { s.sleep(due.Sub(s.env.Now())) }
+			s.beforeRefusal = func() { s.sleep(due.Sub(s.env.Now())) }
 			s.submit("k", func(spec *protocol.JobSpec) {
 				spec.QueueWait, spec.Workflows[0].Plan.Duration = 2*time.Second, time.Second
 			})
 			s.sleep(3 * time.Second)
 			require.Equal(r, protocol.JobTimeout, s.states[len(s.states)-1].To)
-			require.Empty(r, s.waits)
+			require.Empty(r, s.lateQueuedStarts)
 		})
 	})
 }
 
-// say sends the gate a stream's entry with a number. It counts n requests, and earlier entries have counted before.
-func (s *stage) say(stream stats.Stream, number, before, n uint64) {
+// sendEntry sends the gate a stream's entry with a number. It counts n requests, and earlier entries have counted
+// before.
+func (s *stage) sendEntry(stream stats.Stream, number, before, n uint64) {
 	var sketch stats.Sketch
 	for range n {
 		sketch.Add(time.Millisecond)
@@ -396,20 +397,20 @@ func (s *stage) say(stream stats.Stream, number, before, n uint64) {
 }
 
 func TestADeadlineIsExtendedWhileThereIsProgress(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Deadline, spec.Extensions, spec.Extension = 5*time.Second, 3, 4*time.Second
 			}).Job
-			stream := s.closeOf(job, "wf").Stream
-			s.say(stream, 1, 0, 3)
-			s.beat(4 * time.Second) // past the time of the first extension
+			stream := s.closeRequest(job, "wf").Stream
+			s.sendEntry(stream, 1, 0, 3)
+			s.sendHeartbeats(4 * time.Second) // past the time of the first extension
 			require.Equal(r, 9*time.Second, s.status(job).Deadline)
-			s.say(stream, 2, 3, 1)
-			s.beat(3 * time.Second)
+			s.sendEntry(stream, 2, 3, 1)
+			s.sendHeartbeats(3 * time.Second)
 			require.Equal(r, 11*time.Second, s.status(job).Deadline)
-			require.Len(r, s.extended, 2)
-			s.beat(4 * time.Second) // there has been no progress since that extension
+			require.Len(r, s.extensions, 2)
+			s.sendHeartbeats(4 * time.Second) // there has been no progress since that extension
 			require.Equal(r, protocol.JobTimeout, s.status(job).State)
 			require.Equal(r, 11*time.Second, s.status(job).Deadline)
 		})
@@ -417,18 +418,18 @@ func TestADeadlineIsExtendedWhileThereIsProgress(t *testing.T) {
 }
 
 func TestAWorkflowWithoutProgressIsGivenUp(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Stuck, spec.Deadline = 3*time.Second, time.Hour
 				spec.Workflows[0].Plan.Duration = time.Minute
 			}).Job
-			stream := s.closeOf(job, "wf").Stream
-			s.beat(time.Second)
-			s.say(stream, 1, 0, 3)
-			s.beat(3 * time.Second)
+			stream := s.closeRequest(job, "wf").Stream
+			s.sendHeartbeats(time.Second)
+			s.sendEntry(stream, 1, 0, 3)
+			s.sendHeartbeats(3 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
-			s.beat(2 * time.Second)
+			s.sendHeartbeats(2 * time.Second)
 			require.Equal(r, protocol.JobTimeout, s.status(job).State)
 			require.Contains(r, s.status(job).Workflows[0].Message, "stuck: no progress for 3s")
 		})
@@ -436,35 +437,35 @@ func TestAWorkflowWithoutProgressIsGivenUp(t *testing.T) {
 }
 
 func TestAWorkflowOfWhichNothingIsDueIsNotStuck(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Stuck, spec.Deadline = 3*time.Second, 2*time.Hour
 				spec.Workflows[0].Plan = load.Plan{
 					Rate: load.Rate{Count: 1, Per: time.Minute}, Duration: time.Hour,
 				}
 			}).Job
-			s.say(s.closeOf(job, "wf").Stream, 1, 0, 1)
-			s.beat(60 * time.Second)
+			s.sendEntry(s.closeRequest(job, "wf").Stream, 1, 0, 1)
+			s.sendHeartbeats(60 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
-			s.beat(3500 * time.Millisecond)
+			s.sendHeartbeats(3500 * time.Millisecond)
 			require.Equal(r, protocol.JobTimeout, s.status(job).State, "the second request was due")
 		})
 	})
 }
 
 func TestUsersWhoPauseAreNotStuck(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Stuck, spec.Deadline = 3*time.Second, 2*time.Hour
 				spec.Workflows[0].Plan = load.WithUsers(load.Stage{From: 1, To: 1, For: time.Hour})
 				spec.Workflows[0].Plan.Pause = time.Minute
 			}).Job
-			s.say(s.closeOf(job, "wf").Stream, 1, 0, 1)
-			s.beat(59 * time.Second)
+			s.sendEntry(s.closeRequest(job, "wf").Stream, 1, 0, 1)
+			s.sendHeartbeats(59 * time.Second)
 			require.Equal(r, protocol.JobRunning, s.status(job).State)
-			s.beat(5500 * time.Millisecond)
+			s.sendHeartbeats(5500 * time.Millisecond)
 			require.Equal(r, protocol.JobTimeout, s.status(job).State, "the user has not continued after its pause")
 		})
 	})
@@ -473,9 +474,9 @@ func TestUsersWhoPauseAreNotStuck(t *testing.T) {
 // Each successor must skip the part of the plan that has elapsed. A manager corrects a starting point that is too
 // early, but only if it has seen the plan begin, so the gate must get it right.
 func TestEachSuccessorBeginsWhereThePlanIs(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		playOn(r, &memory.Disk{}, nil, func(s *stage) {
-			request := s.closeOf(s.job().Job, "wf")
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScriptOn(r, &memory.Disk{}, nil, func(s *stage) {
+			request := s.closeRequest(s.job().Job, "wf")
 			began := s.env.Now()
 			for range 2 {
 				s.sleep(500 * time.Millisecond)

@@ -13,12 +13,12 @@ import (
 
 // begin starts the tasks of a term, the time in which this gate leads.
 func (t *term) begin() {
-	t.env.Go("upkeep", t.keepUp)
+	t.env.Go("upkeep", t.runUpkeep)
 	t.env.Go("leave", t.leave)
 	if t.writer != nil {
 		t.env.Go("ledger", t.write)
 	}
-	for _, d := range t.all() { // the jobs that were restored from the ledger
+	for _, d := range t.allJobs() { // the jobs that were restored from the ledger
 		t.drive(d)
 	}
 	t.begun.Store(true)
@@ -63,7 +63,7 @@ func (t *term) leave() {
 // yet.
 func (t *term) shutDownJobs() (left func() string) {
 	var unanswered atomic.Int64
-	for _, d := range t.all() {
+	for _, d := range t.allJobs() {
 		unanswered.Add(1)
 		t.env.Go("job/"+d.ID+"/shutdown", func() {
 			_, _ = d.ask(job.Shutdown{Wait: t.config.StopWithin / 4}) // an error means that the job is gone
@@ -80,7 +80,7 @@ func (t *term) shutDownJobs() (left func() string) {
 
 // jobsLeft describes the jobs that have not ended.
 func (t *term) jobsLeft() string {
-	jobs := slices.DeleteFunc(t.all(), func(d *driver) bool { return d.state().Terminal() })
+	jobs := slices.DeleteFunc(t.allJobs(), func(d *driver) bool { return d.state().Terminal() })
 	if len(jobs) == 0 {
 		return ""
 	}
@@ -92,7 +92,7 @@ func (t *term) workLeft() string {
 	if what := t.jobsLeft(); what != "" {
 		return what
 	}
-	for _, d := range t.all() {
+	for _, d := range t.allJobs() {
 		d.lock.Lock()
 		delivered := d.feed.delivered() >= d.job.Accounting().Pushes.Last()
 		d.lock.Unlock()

@@ -17,8 +17,8 @@ import (
 // play runs a script against a gate. s.job submits a job and waits until it runs; s.states has the state changes of the
 // gate's jobs, and s.ends has their results.
 func TestAGateThatShutsDownRefusesNewJobsAndEndsRunningJobs(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(c *Config) { c.StopWithin, c.CancelWait = 4*time.Second, time.Minute }, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, func(c *Config) { c.StopWithin, c.CancelWait = 4*time.Second, time.Minute }, func(s *stage) {
 			job := s.job().Job
 			s.gate.Stop()
 			s.sleep(time.Second)
@@ -38,10 +38,10 @@ func TestAGateThatShutsDownRefusesNewJobsAndEndsRunningJobs(t *testing.T) {
 
 func TestAGateThatShutsDownCancelsAJobWhoseQueueWasFull(t *testing.T) {
 	tick := job.Tick{}
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, func(c *Config) { c.StopWithin = 12 * time.Second }, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, func(c *Config) { c.StopWithin = 12 * time.Second }, func(s *stage) {
 			job := s.job().Job
-			g := s.program.term.Load()
+			g := s.underTest.term.Load()
 			d := g.find(job)
 			s.gate.Stop()
 			g.env.Go("slow step", func() { // blocks the job's task until the shutdown has cancelled the jobs
@@ -64,12 +64,12 @@ func TestAGateThatShutsDownCancelsAJobWhoseQueueWasFull(t *testing.T) {
 // A gate that leaves is a gate that is shutting down. Its term is the period in which it leads.
 func TestAGateThatLeavesStopsWaitingForItsJobsWhenItsTermEnds(t *testing.T) {
 	change := func(c *Config) { c.StopWithin = time.Minute }
-	playExact(t, !withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, !withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.job()
 		s.gate.Stop()
 		s.sleep(time.Second)
 		require.NotEmpty(r, s.gate.Tasks())
-		s.program.term.Load().cancel()
+		s.underTest.term.Load().cancel()
 		s.sleep(5 * time.Second)
 		require.Empty(r, s.gate.Tasks())
 	})

@@ -11,16 +11,16 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// answerList lists the newest jobs that the caller may see. It shows their state in memory, which may not be stored
+// handleList lists the newest jobs that the caller may see. It shows their state in memory, which may not be stored
 // yet: after a crash of the gate, a job can return to the state that the ledger has.
-func (t *term) answerList(_ core.Address, in *protocol.ListRequest, r rpc.Responder) {
+func (t *term) handleList(_ core.Address, in *protocol.ListRequest, r rpc.Responder) {
 	limit := int(in.Limit)
 	if limit == 0 || limit > protocol.MaxListed {
 		limit = protocol.MaxListed
 	}
 	var list protocol.JobList
 	starts := t.startsIn()
-	for _, d := range slices.Backward(t.all()) {
+	for _, d := range slices.Backward(t.allJobs()) {
 		switch {
 		case t.config.permit(d.owner, r.Peer(), ShareLook) != nil: // the caller may not see this job
 		case len(list.Jobs) < limit:

@@ -12,8 +12,8 @@ import (
 )
 
 func TestTheNewestJobsAreListedFirst(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			list, err := call[protocol.JobList](s, protocol.MethodList, &protocol.ListRequest{})
 			require.NoError(r, err)
 			require.Empty(r, list.Jobs)

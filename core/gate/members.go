@@ -33,17 +33,17 @@ type members struct {
 type manager struct {
 	datacenter string
 	leadership
-	address     core.Address // where responses and calls to it go
-	incarnation uint64
-	lastMessage core.Instant
-	heartbeat   time.Duration // interval of its heartbeats; 0 if it did not report one
-	level       backpressure.Level
-	cores, free uint32           // its workers' total and unallocated cores
-	edition     uint32           // the newest version of the job format that it understands
-	leaving     bool             // it accepts no new work
-	arrival     jobclock.Arrival // when its last heartbeat arrived
-	profile     *job.ManagerProfile
-	absence     absence // the latest interval in which it was absent
+	address          core.Address // where responses and calls to it go
+	incarnation      uint64
+	lastMessage      core.Instant
+	heartbeat        time.Duration // interval of its heartbeats; 0 if it did not report one
+	level            backpressure.Level
+	cores, free      uint32           // its workers' total and unallocated cores
+	jobFormatVersion uint32           // the newest version of the job format that it understands
+	leaving          bool             // it accepts no new work
+	arrival          jobclock.Arrival // when its last heartbeat arrived
+	profile          *job.ManagerProfile
+	absence          absence // the latest interval in which it was absent
 }
 
 // recordCores records the cores in a heartbeat. It returns true when a queued workflow that did not fit before may fit
@@ -89,12 +89,12 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 	x := m.managers[i]
 	m.recordProfile(x, &hello, now)
 	if x.Boot != hello.Boot || x.incarnation == 0 {
-		x.lead(&hello, x.lastMessage)
+		x.setLeader(&hello, x.lastMessage)
 		m.lastIncarnation++
 		x.incarnation, x.level, x.leaving = m.lastIncarnation, backpressure.None, false
 	}
 	x.address, x.lastMessage, x.heartbeat, x.cores = from, now, hello.Heartbeat, hello.Cores
-	x.edition, x.arrival = hello.Edition, jobclock.Arrival{Stamp: hello.Stamp, At: now}
+	x.jobFormatVersion, x.arrival = hello.Edition, jobclock.Arrival{Stamp: hello.Stamp, At: now}
 	m.publish(x)
 	return x
 }
@@ -104,7 +104,7 @@ func (m *members) publish(x *manager) {
 	leaders := map[string]job.Manager{}
 	maps.Copy(leaders, m.leaders)
 	leaders[x.datacenter] = job.Manager{
-		Incarnation: x.incarnation, Term: x.Term, Edition: x.edition, Profile: x.profile, Arrival: x.arrival,
+		Incarnation: x.incarnation, Term: x.Term, Edition: x.jobFormatVersion, Profile: x.profile, Arrival: x.arrival,
 	}
 	m.leaders = leaders
 }

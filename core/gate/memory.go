@@ -28,8 +28,8 @@ const (
 	partSize  = 1 << 10 // what one workflow did in one datacenter in one window
 )
 
-// minPushing is the minimum that one client is sent at a time, in bytes, however many clients there are.
-const minPushing = 16 << 10
+// minPushBytes is the minimum that one client is sent at a time, in bytes, however many clients there are.
+const minPushBytes = 16 << 10
 
 // budget limits memory that all jobs share, in bytes.
 type budget struct {
@@ -76,7 +76,7 @@ func (b *budgets) addLogs(n int64) {
 
 // pushLimit returns how many bytes one client is sent at a time, at most limit: fewer, the more clients there are.
 func (b *budgets) pushLimit(limit int) int {
-	return int(min(max(b.pushing/max(b.subscribers.Load(), 1), minPushing), int64(limit)))
+	return int(min(max(b.pushing/max(b.subscribers.Load(), 1), minPushBytes), int64(limit)))
 }
 
 // admitJob reserves room for a job with a specification of size bytes, or returns why there is none.

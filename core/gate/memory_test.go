@@ -28,9 +28,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// once runs a single seed, without the extra runs that look for real timers and stray goroutines (Probed). It is for
+// oneSeed runs a single seed, without the extra runs that look for real timers and stray goroutines (Probed). It is for
 // tests of sizes, which no interleaving affects.
-var once = simtest.Options{Seeds: 1, Probed: -1}
+var oneSeed = simtest.Options{Seeds: 1, Probed: -1}
 
 // fillLog adds about the given number of bytes to a job's replay log, which keeps its pushes for clients.
 func fillLog(d *driver, bytes int) {
@@ -46,16 +46,16 @@ func pushText(d *driver, bytes int) {
 }
 
 func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		w := r.World(sim.Config{})
 		w.Workload(w.AddNode("g", func(core.Env) {}), "script", func(env core.Env) {
 			config := DefaultConfig()
 			config.Listen, config.Memory = "g:1", 64<<20
 			g := leading(r, env, config) // the state of a new gate that leads; none of its tasks run
-			env.Go("upkeep", g.keepUp)
+			env.Go("upkeep", g.runUpkeep)
 			var jobs []*driver
 			for i := range 12 {
-				spec, err := g.config.complete(goodJob())
+				spec, err := g.config.completeSpec(goodJob())
 				require.NoError(r, err)
 				spec.Datacenters = []string{"dc"}
 				j, _, err := g.accept(&protocol.Submit{Key: fmt.Sprint(i), Spec: spec}, spec, "")
@@ -83,9 +83,9 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 }
 
 func TestSpecificationsOfJobsThatHaveNotEndedAreBounded(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		// play runs a script against a gate with a changed Config. The stage acts as the gate's client and manager.
-		play(r, func(c *Config) { c.Memory = 64 << 20 }, func(s *stage) {
+		runScript(r, func(c *Config) { c.Memory = 64 << 20 }, func(s *stage) {
 			s.register(7) // registers as the manager of "dc", with the boot id 7
 			submit := func(key string) (protocol.Submitted, error) {
 				spec := goodJob()
@@ -113,8 +113,8 @@ func TestSpecificationsOfJobsThatHaveNotEndedAreBounded(t *testing.T) {
 }
 
 func TestAFloodOfJobsIsRefusedAndCriticalRequestsPass(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
-		play(r, func(c *Config) { c.ActiveJobs = 100 }, func(s *stage) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
+		runScript(r, func(c *Config) { c.ActiveJobs = 100 }, func(s *stage) {
 			s.register(7)
 			submit := func(i int) (protocol.Submitted, error) {
 				spec := goodJob()
@@ -148,7 +148,7 @@ func TestThePushLimitShrinksWithTheNumberOfSubscribers(t *testing.T) {
 	g.budgets.subscribers.Add(1024)
 	require.Equal(t, 64<<10, g.budgets.pushLimit(g.config.PushBytes))
 	g.budgets.subscribers.Add(1 << 20)
-	require.Equal(t, minPushing, g.budgets.pushLimit(g.config.PushBytes))
+	require.Equal(t, minPushBytes, g.budgets.pushLimit(g.config.PushBytes))
 }
 
 func TestAJobHoldsTheWindowsThatMayChangeAndNotManyMore(t *testing.T) {
@@ -166,7 +166,7 @@ func TestAJobHoldsTheWindowsThatMayChangeAndNotManyMore(t *testing.T) {
 
 // A gate that falls behind reports so to its managers before it refuses entries.
 func TestEntriesThatWaitAreBoundedOverAllJobs(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		w := r.World(sim.Config{})
 		w.Workload(w.AddNode("g", func(core.Env) {}), "script", func(env core.Env) {
 			config := DefaultConfig()
@@ -174,7 +174,7 @@ func TestEntriesThatWaitAreBoundedOverAllJobs(t *testing.T) {
 			g := leading(r, env, config)
 			var jobs []*driver // their tasks do not run
 			for i := range 4 {
-				spec, err := g.config.complete(goodJob())
+				spec, err := g.config.completeSpec(goodJob())
 				require.NoError(r, err)
 				spec.Datacenters = []string{"dc"}
 				j, _, err := g.accept(&protocol.Submit{Key: fmt.Sprint(i), Spec: spec}, spec, "")
@@ -207,7 +207,7 @@ func TestEntriesThatWaitAreBoundedOverAllJobs(t *testing.T) {
 
 func TestTheMessageOfAWaitingWorkflowHasABoundedLength(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+		runScript(r, nil, func(s *stage) {
 			manyTargets := func(spec *protocol.JobSpec) {
 				w := spec.Workflows[0]
 				w.Cores, spec.Workflows = 1, nil
@@ -238,15 +238,15 @@ func TestAJobHoldsFewerWindowsOnAGateWithLittleMemory(t *testing.T) {
 }
 
 func TestARestartedGateCountsTheJobsThatHaveNotEnded(t *testing.T) {
-	// playExact is like play, but runs once and delays no task.
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	// runExactScript is like play, but runs once and delays no task.
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.end(s.job().Job, "wf")
 		running := s.submitNow(submission("other"))
 		s.sleep(time.Second)
 		used := func() []int64 {
-			g := s.program.leading()
+			g := s.underTest.leading()
 			sum := 0
-			for _, d := range g.all() {
+			for _, d := range g.allJobs() {
 				sum += d.specBytes
 			}
 			return []int64{int64(g.budgets.active), g.budgets.specs.used.Load(), int64(sum)}
@@ -264,10 +264,10 @@ func TestARestartedGateCountsTheJobsThatHaveNotEnded(t *testing.T) {
 }
 
 func TestAJobWithFullQueuesRefusesEventsWithoutUsingMemory(t *testing.T) {
-	playExact(t, inMemory, func(c *Config) { c.JobQueue = minQueue }, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, func(c *Config) { c.JobQueue = minQueue }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
-		g, in := s.program.leading(), submission("k")
-		spec, err := g.config.complete(in.Spec)
+		g, in := s.underTest.leading(), submission("k")
+		spec, err := g.config.completeSpec(in.Spec)
 		require.NoError(r, err)
 		d, _, err := g.accept(in, spec, "") // the driver's task does not run
 		require.NoError(r, err)
@@ -276,7 +276,7 @@ func TestAJobWithFullQueuesRefusesEventsWithoutUsingMemory(t *testing.T) {
 			d.send(job.Tick{}, nil)
 		}
 		require.EqualValues(r, minQueue*entrySize, g.budgets.entries.used.Load())
-		require.Len(r, roletest.Facts[fact.Queue](&s.seen), 1)
+		require.Len(r, roletest.Facts[fact.Queue](&s.recorder), 1)
 		require.Equal(r, backpressure.Reject, s.register(7).Level)
 		require.ErrorContains(r, s.send(protocol.MethodCancel, &protocol.Cancel{Job: d.ID}), "has 16 commands waiting")
 		var asked error
@@ -293,7 +293,7 @@ func TestAJobWithFullQueuesRefusesEventsWithoutUsingMemory(t *testing.T) {
 func TestIdleSubscriptionsAreBounded(t *testing.T) {
 	withJobs(t, 1, func(r *check.Run, env core.Env, _ *term, _ []*driver) {
 		behind := &subscription{}
-		f := feed{through: 5, subscriptions: []*subscription{behind}}
+		f := feed{sendLimit: 5, subscriptions: []*subscription{behind}}
 		var readers []*subscription
 		for range 2 * maxIdle {
 			f.dropIdle()

@@ -21,63 +21,65 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// few sets a small number of seeds. That is enough here, because the gate's tasks have little logic, and package
+// fewSeeds sets a small number of seeds. That is enough here, because the gate's tasks have little logic, and package
 // scenarios tests the protocol.
-var few = simtest.Options{Seeds: need.Of(6, 20)}
+var fewSeeds = simtest.Options{Seeds: need.Of(6, 20)}
 
 const gateAt = core.Address("g:1")
 
 // stage is a test fixture: a gate, and a scripted peer that acts as both manager and client.
 type stage struct {
-	term    uint64 // the manager's term in the response to the last registration
-	run     *check.Run
-	gate    *sim.Node
-	peer    *sim.Node
-	seen    roletest.Recorder // records the gate's log, and selects its rare branches
-	failure error             // the error that Run may return
-	program *Gate             // the gate that the node runs
-	env     core.Env
-	node    *rpc.Node
+	term      uint64 // the manager's term in the response to the last registration
+	run       *check.Run
+	gate      *sim.Node
+	peer      *sim.Node
+	recorder  roletest.Recorder // records the gate's log, and selects its rare branches
+	failure   error             // the error that Run may return
+	underTest *Gate             // the gate that the node runs
+	env       core.Env
+	node      *rpc.Node
 
-	pushed []uint64     // push numbers, in order of arrival
-	deaf   bool         // pushes get no response
-	before func()       // runs before the response to the next pushes
-	states []fact.State // the state changes of the gate's jobs
-	closes []fact.StreamClosed
-	ends   []fact.Ended // the results of the gate's jobs
+	pushed        []uint64     // push numbers, in order of arrival
+	ignoresPushes bool         // pushes get no response
+	before        func()       // runs before the response to the next pushes
+	states        []fact.State // the state changes of the gate's jobs
+	closes        []fact.StreamClosed
+	ends          []fact.Ended // the results of the gate's jobs
 
 	// The gate's requests to the datacenter.
 	dispatched     []protocol.Dispatch
-	ended          []protocol.JobEnd
+	jobEnds        []protocol.JobEnd
 	adopted        []protocol.Adopt
-	extended       []protocol.Extend
+	extensions     []protocol.Extend
 	marks          []protocol.Mark
-	unanswered     int    // how many adoption requests get no response
+	adoptionsLost  int    // how many adoption requests get no response
 	dispatchesLost int    // how many dispatches get no response
 	dispatchesFail bool   // those dispatches get an error at once instead
 	holder         string // the job that holds all cores since its dispatch got no response
 	endRefusal     error  // the response to every message that a job has ended
 	refusal        error  // the response to every dispatch
-	full           bool   // the datacenter has no room
-	fullFrom       uint64 // datacenters whose manager has at least this incarnation have no room; 0: all have room
+	noRoom         bool   // the datacenter has no room
+	noRoomFrom     uint64 // datacenters whose manager has at least this incarnation have no room; 0: all have room
 	cancelled      bool   // the datacenter knows that the job was cancelled
-	hesitates      func() // runs before a refusal for lack of room; nil: the refusal is sent at once
+	beforeRefusal  func() // runs before a refusal for lack of room; nil: the refusal is sent at once
 
-	waits []fact.StartQueued // StartQueued facts about jobs that had already ended
+	lateQueuedStarts []fact.StartQueued // StartQueued facts about jobs that had already ended
 
-	final *protocol.JobResult // the newest result that was pushed
+	finalResult *protocol.JobResult // the newest result that was pushed
 
-	batches      int  // the number of batches of pushes
-	takesNothing bool // pushes get a response that confirms no push
+	batches        int  // the number of batches of pushes
+	confirmsNoPush bool // pushes get a response that confirms no push
 
 	observe func(event any) // is called with every fact; may be nil
 }
 
-// play runs a script against a gate.
-func play(r *check.Run, change func(*Config), script func(s *stage)) { playOn(r, nil, change, script) }
+// runScript runs a script against a gate.
+func runScript(r *check.Run, change func(*Config), script func(s *stage)) {
+	runScriptOn(r, nil, change, script)
+}
 
-// playOn runs a script against a gate with a ledger on a disk. If disk is nil, the gate has no ledger.
-func playOn(r *check.Run, disk *memory.Disk, change func(*Config), script func(s *stage)) {
+// runScriptOn runs a script against a gate with a ledger on a disk. If disk is nil, the gate has no ledger.
+func runScriptOn(r *check.Run, disk *memory.Disk, change func(*Config), script func(s *stage)) {
 	(&stage{}).play(r, sim.Config{}, disk, change, script)
 }
 
@@ -100,7 +102,7 @@ func (s *stage) play(r *check.Run, world sim.Config, disk *memory.Disk, change f
 			if slices.ContainsFunc(s.states, func(state fact.State) bool {
 				return state.Job == f.Job && state.To.Terminal()
 			}) {
-				s.waits = append(s.waits, f)
+				s.lateQueuedStarts = append(s.lateQueuedStarts, f)
 			}
 		}
 	})
@@ -114,9 +116,9 @@ func (s *stage) play(r *check.Run, world sim.Config, disk *memory.Disk, change f
 		if change != nil {
 			change(&config)
 		}
-		g, err := New(s.seen.Wrap(env, w.Now), config)
+		g, err := New(s.recorder.Wrap(env, w.Now), config)
 		require.NoError(r, err)
-		s.program = g
+		s.underTest = g
 		err = g.Run()
 		require.ErrorIs(r, err, s.failure)
 	})
@@ -127,21 +129,21 @@ func (s *stage) play(r *check.Run, world sim.Config, disk *memory.Disk, change f
 		s.env = env
 		s.node, err = rpc.New(env, endpoint, rpc.Config{})
 		require.NoError(r, err)
-		s.handle()
+		s.addHandlers()
 		env.Go("serve", func() { _ = s.node.Serve(env.Context()) })
 		script(s)
-		require.NoError(r, s.seen.Waste(w.Now()))
+		require.NoError(r, s.recorder.CheckNoWaste(w.Now()))
 	})
 	require.Nil(r, w.Run())
 }
 
-func (s *stage) handle() {
+func (s *stage) addHandlers() {
 	rpc.HandleInline(s.node, protocol.MethodDispatch, s.dispatch)
 	taken := func(_ core.Address, _ *protocol.Open, r rpc.Responder) { r.Reply(&protocol.Taken{}) }
 	rpc.HandleInline(s.node, protocol.MethodOpen, taken)
 	rpc.HandleInline(s.node, protocol.MethodJobEnd,
 		func(_ core.Address, in *protocol.JobEnd, r rpc.Responder) {
-			s.ended = append(s.ended, *in)
+			s.jobEnds = append(s.jobEnds, *in)
 			if s.endRefusal != nil {
 				r.Fail(s.endRefusal)
 				return
@@ -150,8 +152,8 @@ func (s *stage) handle() {
 		})
 	rpc.HandleInline(s.node, protocol.MethodAdopt,
 		func(_ core.Address, in *protocol.Adopt, r rpc.Responder) {
-			if s.unanswered > 0 {
-				s.unanswered--
+			if s.adoptionsLost > 0 {
+				s.adoptionsLost--
 				return
 			}
 			s.adopted = append(s.adopted, *in)
@@ -159,7 +161,7 @@ func (s *stage) handle() {
 		})
 	rpc.HandleInline(s.node, protocol.MethodExtend,
 		func(_ core.Address, in *protocol.Extend, r rpc.Responder) {
-			s.extended = append(s.extended, *in)
+			s.extensions = append(s.extensions, *in)
 			r.Reply(&protocol.Taken{})
 		})
 	rpc.HandleInline(s.node, protocol.MethodGateMarks, s.takeMarks)
@@ -167,7 +169,7 @@ func (s *stage) handle() {
 }
 
 func (s *stage) takePushes(_ core.Address, in *protocol.PushBatch, r rpc.Responder) {
-	if s.deaf {
+	if s.ignoresPushes {
 		return
 	}
 	s.batches++
@@ -176,10 +178,10 @@ func (s *stage) takePushes(_ core.Address, in *protocol.PushBatch, r rpc.Respond
 		s.pushed = append(s.pushed, p.Number)
 		last = p.Number
 		if p.Final != nil {
-			s.final = p.Final
+			s.finalResult = p.Final
 		}
 	}
-	if s.takesNothing {
+	if s.confirmsNoPush {
 		last = 0
 	}
 	if before := s.before; before != nil {
@@ -208,7 +210,7 @@ func (s *stage) dispatch(_ core.Address, in *protocol.Dispatch, r rpc.Responder)
 		r.Fail(s.refusal)
 		return
 	}
-	if s.full || s.fullFrom > 0 && in.Manager >= s.fullFrom || s.holder != "" && s.holder != in.Job {
+	if s.noRoom || s.noRoomFrom > 0 && in.Manager >= s.noRoomFrom || s.holder != "" && s.holder != in.Job {
 		s.refuse(r)
 		return
 	}
@@ -227,12 +229,12 @@ func (s *stage) takeMarks(_ core.Address, in *protocol.Marks, _ rpc.Responder) {
 
 // refuse responds that there is no room.
 func (s *stage) refuse(r rpc.Responder) {
-	if s.hesitates == nil {
+	if s.beforeRefusal == nil {
 		r.Fail(rpc.Errorf(rpc.Busy, "no room"))
 		return
 	}
 	s.env.Go("refuse", func() {
-		s.hesitates()
+		s.beforeRefusal()
 		r.Fail(rpc.Errorf(rpc.Busy, "no room"))
 	})
 }
@@ -282,8 +284,8 @@ func (s *stage) register(boot uint64) protocol.GateHello {
 	return reply
 }
 
-// closeOf returns the manager's request to close the stream of a workflow's first attempt, whose worker is dead.
-func (s *stage) closeOf(job, workflow string) *protocol.CloseStream {
+// closeRequest returns the manager's request to close the stream of a workflow's first attempt, whose worker is dead.
+func (s *stage) closeRequest(job, workflow string) *protocol.CloseStream {
 	return &protocol.CloseStream{
 		Stream: stats.Stream{Job: job, Datacenter: "dc", Workflow: workflow, Attempt: 1},
 		Token:  1, Worker: "w", Incarnation: 9, Reason: "dead", Term: s.term,
@@ -292,7 +294,7 @@ func (s *stage) closeOf(job, workflow string) *protocol.CloseStream {
 
 // end closes the stream of a workflow, and reports the workflow as completed.
 func (s *stage) end(job, workflow string) {
-	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, workflow))
+	_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, workflow))
 	require.NoError(s.run, err)
 	_, err = call[protocol.Taken](s, protocol.MethodResult, &protocol.Result{
 		Job: job, Workflow: workflow, Datacenter: "dc", Token: 1, Incarnation: 1, Count: 1, Send: 1,

@@ -35,7 +35,7 @@ func (g *Gate) Jobs(limit int) []JobReport { return g.JobsFor("", limit) }
 // one job.
 func (g *Gate) JobsFor(client string, limit int) []JobReport {
 	var reports []JobReport
-	jobs := slices.DeleteFunc(g.leading().all(), func(d *driver) bool {
+	jobs := slices.DeleteFunc(g.leading().allJobs(), func(d *driver) bool {
 		return !g.MaySee(client, d.owner.client, d.owner.team)
 	})
 	for _, d := range jobs[max(0, len(jobs)-limit):] {
@@ -96,7 +96,7 @@ func (g *Gate) Ended() map[protocol.JobState]uint64 {
 
 // MaxWait returns how long the oldest job that has not started has waited. Any goroutine may call it.
 func (g *Gate) MaxWait() time.Duration {
-	for _, d := range g.leading().all() {
+	for _, d := range g.leading().allJobs() {
 		if d.state() < protocol.JobRunning {
 			return d.age()
 		}
@@ -111,7 +111,7 @@ func (g *Gate) States() map[protocol.JobState]int {
 		return nil
 	}
 	states := map[protocol.JobState]int{}
-	for _, d := range t.all() {
+	for _, d := range t.allJobs() {
 		states[d.state()]++
 	}
 	return states
@@ -156,7 +156,7 @@ type EndedJob struct {
 // EndedJobs returns the jobs that have ended and are still kept, in the order of their acceptance. Any goroutine may
 // call it.
 func (g *Gate) EndedJobs() (ended []EndedJob) {
-	for _, d := range g.leading().all() {
+	for _, d := range g.leading().allJobs() {
 		if d.state().Terminal() {
 			ended = append(ended, EndedJob{d.ID, d.view.Load().Spec.Name, d.owner.client, d.age(), d.owner.team})
 		}

@@ -28,20 +28,20 @@ func TestALostManagerOffersNoCores(t *testing.T) {
 	require.Equal(t, []DatacenterReport{want}, m.reports(lost+1))
 }
 
-// The tests of this file use the fixtures play, playOn and playExact, which run a script against a simulated gate. The
-// script's stage acts as both the gate's manager and its client.
+// The tests of this file use the fixtures play, runScriptOn and runExactScript, which run a script against a simulated
+// gate. The script's stage acts as both the gate's manager and its client.
 func TestAGateIsReadyWhileItsLedgerCanBeWritten(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			job := s.job().Job
-			require.NoError(r, s.program.Ready())
+			require.NoError(r, s.underTest.Ready())
 			disk.Faults.Full = 1000
 			_, _ = call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
-			require.ErrorContains(r, s.program.Ready(), "the ledger cannot be written: ")
+			require.ErrorContains(r, s.underTest.Ready(), "the ledger cannot be written: ")
 			disk.Faults.Full = 0
 			s.sleep(2 * time.Second)
-			require.NoError(r, s.program.Ready())
+			require.NoError(r, s.underTest.Ready())
 		})
 	})
 }
@@ -60,25 +60,25 @@ func TestAGateThatStandsByIsReadyWhileItsLedgerAnswers(t *testing.T) {
 }
 
 func TestJobsAreCountedByStateAndMaxWaitFollowsTheOldestWaitingJob(t *testing.T) {
-	simtest.CheckWith(t, once, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
 			s.job()
-			require.Zero(r, s.program.MaxWait())
+			require.Zero(r, s.underTest.MaxWait())
 			s.submit("second", func(*protocol.JobSpec) {}) // they wait for the target, and each call takes a second
 			s.submit("third", func(*protocol.JobSpec) {})
-			require.Equal(r, 2*time.Second, s.program.MaxWait().Truncate(time.Second))
+			require.Equal(r, 2*time.Second, s.underTest.MaxWait().Truncate(time.Second))
 			require.Equal(r, map[protocol.JobState]int{protocol.JobRunning: 1, protocol.JobQueued: 2},
-				s.program.States())
+				s.underTest.States())
 		})
 	})
 }
 
 func TestAGateReportsItsJobsAndDatacenters(t *testing.T) {
-	playExact(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		first, second := s.job().Job, s.submitNow(submission("second"))
-		g := s.program
+		g := s.underTest
 		// the worker reports three requests
-		s.say(streamIn(first), 1, 0, 3)
+		s.sendEntry(streamIn(first), 1, 0, 3)
 		s.end(first, "wf")
 		s.sleep(moment)
 
@@ -108,7 +108,7 @@ func TestAGateReportsItsJobsAndDatacenters(t *testing.T) {
 }
 
 func TestAListShowsWhenWaitingJobsWillProbablyStart(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
 		for _, key := range []string{"runs", "next", "last", "elsewhere"} {
 			in := submission("target")
@@ -118,7 +118,7 @@ func TestAListShowsWhenWaitingJobsWillProbablyStart(t *testing.T) {
 			}
 			s.submitNow(in)
 		}
-		s.beat(20 * time.Second)
+		s.sendHeartbeats(20 * time.Second)
 		list, err := call[protocol.JobList](s, protocol.MethodList, &protocol.ListRequest{})
 		require.NoError(r, err)
 		var starts []time.Duration
@@ -131,7 +131,7 @@ func TestAListShowsWhenWaitingJobsWillProbablyStart(t *testing.T) {
 
 func TestAStatusHasTheCriteriaOfItsJob(t *testing.T) {
 	for _, ledgered := range []bool{inMemory, withLedger} {
-		playExact(t, ledgered, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+		runExactScript(t, ledgered, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 			in := submission("k")
 			in.Spec.Criteria = "p99 < 1s"
 			job := s.submitNow(in)
@@ -143,10 +143,10 @@ func TestAStatusHasTheCriteriaOfItsJob(t *testing.T) {
 
 // Inspect reads the jobs in a ledger. Here the records of two of three jobs are damaged.
 func TestInspectReadsWhatItCanAndNamesTheFirstJobThatItCannot(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		ids := []string{s.job().Job, s.submitNow(submission("second")), s.submitNow(submission("third"))}
 		slices.Sort(ids)
-		s.say(streamIn(ids[2]), 1, 0, 3)
+		s.sendEntry(streamIn(ids[2]), 1, 0, 3)
 		s.sleep(time.Second)
 		records, size := disk.Records(), 0
 		for key, value := range records {
@@ -169,7 +169,7 @@ func TestInspectReadsWhatItCanAndNamesTheFirstJobThatItCannot(t *testing.T) {
 
 // A protocol.KeptList lists the results of earlier jobs in the gate's archive. shelf is a fake archive.
 func TestAKeptListIsBoundedAndFilteredByName(t *testing.T) {
-	playExact(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, func(c *Config) { c.Results = shelf{} }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		list, err := call[protocol.KeptList](s, protocol.MethodKept, &protocol.KeptRequest{Limit: 1})
 		require.NoError(r, err)
 		require.Equal(r, protocol.KeptList{Results: shelf{}.List()[:1], Omitted: 1}, list)
@@ -192,15 +192,15 @@ func (s *stage) as(name string) *stage {
 }
 
 func TestDecisionsAboutClientsAreLoggedAndAnUnreadableJobKeepsItsOwner(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		s.gate.SetIdentity("g", "gate")
 		ann := s.as("ann")
 		job := ann.submitNow(submission("k"))
 		ann.status(job)
 		require.Error(r, ann.send(protocol.MethodChange, &protocol.Change{Job: job}))
 		require.ErrorIs(r, s.as("ben").send(protocol.MethodStatus, &protocol.StatusRequest{Job: job}), rpc.NotPermitted)
-		require.Len(r, s.seen.Lines("INFO "+core.DecisionMessage), 2, "the submission and the change")
-		require.Len(r, s.seen.Lines("WARN "+core.DecisionMessage), 1)
+		require.Len(r, s.recorder.Lines("INFO "+core.DecisionMessage), 2, "the submission and the change")
+		require.Len(r, s.recorder.Lines("WARN "+core.DecisionMessage), 1)
 
 		s.restartWith(disk, "job/"+job+"/state", "?")
 		cancel := &protocol.Cancel{Job: job}

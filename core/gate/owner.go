@@ -37,9 +37,9 @@ func (c *Config) groupOf(o owner) string {
 	return c.rightsOf(o.client).Group
 }
 
-// isOwn reports whether a job with owner o belongs to a client or to the client's team. It is also true if either
+// belongsTo reports whether a job with owner o belongs to a client or to the client's team. It is also true if either
 // client name is empty, which means that the job or the request was made without certificates.
-func (c *Config) isOwn(o owner, client string) bool {
+func (c *Config) belongsTo(o owner, client string) bool {
 	if o.client == "" || client == "" || o.client == client {
 		return true
 	}
@@ -51,7 +51,7 @@ func (c *Config) isOwn(o owner, client string) bool {
 // jobs from before the cluster had certificates, and gates may use all jobs.
 func (c *Config) permit(o owner, peer *core.Peer, needed Sharing) error {
 	switch {
-	case peer == nil, peer.Role != "client", c.SharedJobs >= needed, c.isOwn(o, peer.Name), c.rightsOf(peer.Name).All:
+	case peer == nil, peer.Role != "client", c.SharedJobs >= needed, c.belongsTo(o, peer.Name), c.rightsOf(peer.Name).All:
 		return nil
 	case c.Policy == nil:
 		return rpc.Errorf(rpc.NotPermitted, "the job belongs to %s: the gate's --shared-jobs would have to allow it",

@@ -76,10 +76,10 @@ func (s *services) sleep(ctx context.Context, signal core.Signal, d time.Duratio
 	}
 }
 
-// dateVacancy estimates the vacancy, the time without a leading gate before this gate began to lead. It takes the
-// latest write of any job as the previous gate's last sign of life. One job is not enough, because a queued job is not
-// written. Managers may report a later time. An outage of the ledger cannot have begun before that write.
-func (t *term) dateVacancy(jobs []*store.Found) {
+// estimateLeaderlessTime estimates the vacancy, the time without a leading gate before this gate began to lead. It
+// takes the latest write of any job as the previous gate's last sign of life. One job is not enough, because a queued
+// job is not written. Managers may report a later time. An outage of the ledger cannot have begun before that write.
+func (t *term) estimateLeaderlessTime(jobs []*store.Found) {
 	var written stats.Time
 	for _, found := range jobs {
 		written = max(written, found.StoredAt())
@@ -122,7 +122,7 @@ func (h *handle) addConditions(now *job.Now) {
 func (h *handle) silences() (silent []job.Silence) {
 	now := h.env.Now()
 	for _, name := range h.Datacenters {
-		x := h.members.known(name)
+		x := h.members.lastLeaderOf(name)
 		if x == nil {
 			continue
 		}

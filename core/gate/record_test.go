@@ -13,12 +13,12 @@ import (
 )
 
 func TestAGateGivesTheIncidentRecordWhileItsLedgerFails(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		job := s.submitNow(submission("k"))
 		require.Nil(r, s.status(job).Incident, "a status has the incident record only on request")
 		disk.Faults.Full = 1000 // of 1,000 writes, so each write finds no space left
 		_, _ = call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
-		s.beat(time.Second)
+		s.sendHeartbeats(time.Second)
 		_, err := call[protocol.JobStatus](s, protocol.MethodStatus, &protocol.StatusRequest{Job: job})
 		require.Error(r, err)
 

@@ -35,7 +35,7 @@ func TestARefusedSubmissionUsesNoBudget(t *testing.T) {
 		t.Run(refusal.why, func(t *testing.T) {
 			withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 				submit := func(in protocol.Submit, owner string) error {
-					spec, err := g.config.complete(in.Spec)
+					spec, err := g.config.completeSpec(in.Spec)
 					require.NoError(r, err)
 					_, _, err = g.accept(&in, spec, owner)
 					return err

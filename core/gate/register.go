@@ -100,7 +100,7 @@ func (t *term) admitManager(
 	if answer.Standby {
 		return answer, nil, nil
 	}
-	if x := t.members.known(in.Datacenter); x != nil && x.Boot != 0 && x.Boot != in.Boot && x.Boot != outlived {
+	if x := t.members.lastLeaderOf(in.Datacenter); x != nil && x.Boot != 0 && x.Boot != in.Boot && x.Boot != outlived {
 		return nil, nil, rivalError{x.Boot}
 	}
 	before := t.members.find(in.Datacenter)
@@ -116,7 +116,7 @@ func (t *term) admitManager(
 		t.upkeep.Notify()
 	}
 	// Earlier is how much longer the displaced managers of the datacenter may still respond to workers.
-	x.Earlier = max(x.earlier.Sub(now), 0)
+	x.Earlier = max(x.displacedUntil.Sub(now), 0)
 	answer.Incarnation, answer.Term, answer.Earlier = x.incarnation, x.Term, x.Earlier
 	answer.Adopt = t.requireAdoption(in.Datacenter, again)
 	t.queue.Update()

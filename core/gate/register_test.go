@@ -16,7 +16,7 @@ import (
 // The registration of a crashed manager (boot 6) arrives after its successor (boot 7) has registered. The gate must
 // still accept the successor's heartbeats.
 func TestALateRegistrationOfACrashedManagerReplacesNobody(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.sleep(time.Second)
 		s.register(7)
 		endpoint, err := s.env.Listen("tcp", "p:2")
@@ -33,7 +33,7 @@ func TestALateRegistrationOfACrashedManagerReplacesNobody(t *testing.T) {
 
 // An edition is the version of the job format that a node understands. MinEdition is the edition of the last release.
 func TestAManagerFromBeforeTheLastReleaseIsRefused(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		manager := hello("other", 8)
 		manager.Edition = protocol.MinEdition - 1
 		err := s.send(protocol.MethodManagerRegister, &manager)

@@ -16,9 +16,9 @@ import (
 
 // Clients learn of the job's end only when the ledger has it, so the job's retention time begins then.
 func TestAJobThatEndsWhileNothingCanBeStoredIsKeptForItsClients(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, func(c *Config) { c.Retention = 10 * time.Second }, func(s *stage) {
+		runScriptOn(r, disk, func(c *Config) { c.Retention = 10 * time.Second }, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Deadline, spec.ResultWait = 10*time.Second, 5*time.Second
 			}).Job
@@ -36,9 +36,9 @@ func TestAJobThatEndsWhileNothingCanBeStoredIsKeptForItsClients(t *testing.T) {
 }
 
 func TestAGateForgetsAJobOnlyWhenItsRecordsAreRemoved(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, func(c *Config) { c.Retention = 5 * time.Second }, func(s *stage) {
+		runScriptOn(r, disk, func(c *Config) { c.Retention = 5 * time.Second }, func(s *stage) {
 			s.observe = func(event any) {
 				if f, ok := event.(fact.Forgotten); ok {
 					require.NotContains(r, disk.Records(), "job/"+f.Job+"/state")
@@ -61,16 +61,16 @@ func TestAGateForgetsAJobOnlyWhenItsRecordsAreRemoved(t *testing.T) {
 
 // A datacenter can deliver its result after the end of the job, and the disk can be full then.
 func TestAJobIsKeptUntilItsLastRevisionIsDelivered(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) { // the gate keeps jobs for 2 s
+		runScriptOn(r, disk, nil, func(s *stage) { // the gate keeps jobs for 2 s
 			job := s.job().Job
 			s.subscribe(job)
 			s.cancel(job)
 			s.sleep(DefaultConfig().CancelWait + time.Second)
-			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
+			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, "wf"))
 			require.NoError(r, err)
-			require.Equal(r, uint64(1), s.final.Revision)
+			require.Equal(r, uint64(1), s.finalResult.Revision)
 			disk.Faults.Full = 1000
 			s.env.Go("late result", func() {
 				_, _ = call[protocol.Taken](s, protocol.MethodResult, &protocol.Result{
@@ -79,10 +79,10 @@ func TestAJobIsKeptUntilItsLastRevisionIsDelivered(t *testing.T) {
 				})
 			})
 			s.sleep(time.Minute)
-			require.Equal(r, uint64(1), s.final.Revision)
+			require.Equal(r, uint64(1), s.finalResult.Revision)
 			disk.Faults.Full = 0
 			s.sleep(5 * time.Second)
-			require.Greater(r, s.final.Revision, uint64(1))
+			require.Greater(r, s.finalResult.Revision, uint64(1))
 			s.sleep(5 * time.Second)
 			_, err = call[protocol.JobStatus](s, protocol.MethodStatus, &protocol.StatusRequest{Job: job})
 			require.ErrorIs(r, err, rpc.NotFound)

@@ -16,8 +16,8 @@ import (
 // A manager repeats every request that got no response, also when the gate was restarted meanwhile. Each report must
 // take effect only once. The stage s acts as both manager and client of the gate.
 func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		playOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScriptOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Workflows[0].Plan.Duration, spec.ResultWait = time.Minute, time.Minute
 			}).Job
@@ -35,8 +35,8 @@ func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 				}
 				report(true)
 			}
-			closing := s.closeOf(job, "wf")
-			twice(func(bool) { s.say(closing.Stream, 1, 0, 3) }) // entry 1, with 3 requests
+			closing := s.closeRequest(job, "wf")
+			twice(func(bool) { s.sendEntry(closing.Stream, 1, 0, 3) }) // entry 1, with 3 requests
 			twice(func(bool) {
 				closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, closing)
 				require.NoError(r, err)
@@ -73,8 +73,8 @@ func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 			})
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCompleted, s.status(job).State)
-			require.NotNil(r, s.final)
-			sum := s.final.Books.Sum // Books compares the planned arrivals with what was counted
+			require.NotNil(r, s.finalResult)
+			sum := s.finalResult.Books.Sum // Books compares the planned arrivals with what was counted
 			require.Equal(r, stats.Counts{OK: 3}, sum.Applied)
 			require.Equal(r, stats.Counts{OK: 2}, sum.Refused)
 			require.Zero(r, sum.Unknown)

@@ -56,7 +56,7 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 		return cmp.Or(cmp.Compare(a.Order, b.Order), strings.Compare(a.ID, b.ID))
 	})
 	t.restoreLeaders(all.Leaders)
-	t.dateVacancy(all.Jobs)
+	t.estimateLeaderlessTime(all.Jobs)
 	if all.Gate.Format != 0 {
 		return nil
 	}

@@ -29,12 +29,12 @@ import (
 // the end of a workflow in a given state. The argument of s.register is the boot id of the manager's process.
 // Faults.Full is a rate per 1,000 writes, so 1000 makes every write fail.
 func TestAGateThatCannotWriteTakesNoJobsUntilItCan(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			running := s.job()
 			disk.Faults.Full = 1000
-			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(running.Job, "wf"))
+			_, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(running.Job, "wf"))
 			require.Error(r, err, "the close is not answered before it is stored")
 			s.sleep(time.Second)
 			_, err = call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: running.Job})
@@ -54,8 +54,8 @@ func TestAGateThatCannotWriteTakesNoJobsUntilItCan(t *testing.T) {
 }
 
 func TestAGateWithALedgerStopsWithoutCancellingJobs(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		playOn(r, &memory.Disk{Faults: memory.Faults{Latency: 100 * time.Millisecond}}, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScriptOn(r, &memory.Disk{Faults: memory.Faults{Latency: 100 * time.Millisecond}}, nil, func(s *stage) {
 			job := s.job()
 			s.gate.Stop()
 			s.sleep(time.Second)
@@ -74,10 +74,10 @@ func TestAGateWithALedgerStopsWithoutCancellingJobs(t *testing.T) {
 
 // The key is the idempotency key of a submission.
 func TestAKeyIsRememberedLongerThanItsJobAcrossRestarts(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
 		change := func(c *Config) { c.Retention, c.KeyMemory = time.Second, 20*time.Second }
-		playOn(r, disk, change, func(s *stage) {
+		runScriptOn(r, disk, change, func(s *stage) {
 			job := s.job()
 			s.end(job.Job, "wf")
 			s.sleep(5 * time.Second)
@@ -94,9 +94,9 @@ func TestAKeyIsRememberedLongerThanItsJobAcrossRestarts(t *testing.T) {
 }
 
 func TestALedgerOfALaterFormatIsRefused(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			l := disk.Open(s.env)
 			token, err := l.Claim(s.env.Context())
 			require.NoError(r, err)
@@ -113,11 +113,11 @@ func TestALedgerOfALaterFormatIsRefused(t *testing.T) {
 
 // The ledger reuses the buffers in which it returns records, so the gate must not keep references to them.
 func TestARestartedGateSendsRequestsAsTheyWereSubmitted(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		playOn(r, &memory.Disk{}, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScriptOn(r, &memory.Disk{}, nil, func(s *stage) {
 			job := s.submit("k", func(spec *protocol.JobSpec) {
 				spec.Workflows[0].Target.Method, spec.Workflows[0].Target.Body = "POST", []byte("two of these")
-				dependents(spec)
+				addDependents(spec)
 			}).Job
 			s.gate.Restart()
 			s.sleep(time.Second)
@@ -131,14 +131,14 @@ func TestARestartedGateSendsRequestsAsTheyWereSubmitted(t *testing.T) {
 // When a gate is killed right after a cancellation, its manager may not know of the cancellation, and may still have
 // measurements to deliver.
 func TestARestartedGateEndsACancelledJobInItsDatacenters(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		returnsLate := check.Draw(r, "the manager returns late", false, true)
-		playOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+		runScriptOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			job := s.job().Job
 			s.cancel(job)
 			s.gate.Crash()
 			s.sleep(2 * DefaultConfig().CancelWait)
-			s.ended = nil
+			s.jobEnds = nil
 			s.gate.Restart()
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCompleting, s.status(job).State)
@@ -147,7 +147,7 @@ func TestARestartedGateEndsACancelledJobInItsDatacenters(t *testing.T) {
 			}
 			s.register(7)
 			s.sleep(2 * DefaultConfig().CancelWait)
-			require.NotEmpty(r, s.ended)
+			require.NotEmpty(r, s.jobEnds)
 			require.Equal(r, protocol.JobCancelled, s.status(job).State)
 		})
 	})
@@ -176,9 +176,9 @@ func (l recordsOf) Read(_ context.Context, each func(string, []byte) error) (err
 // A target becomes free for the next job only when the ledger has the end of the job that used it. Otherwise a gate
 // that is restarted in between would continue the ended job, at a target that another job is using by then.
 func TestATargetIsFreeOnlyWhenTheLedgerHasTheEndOfItsJob(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{Faults: memory.Faults{Latency: 100 * time.Millisecond}}
-		playOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+		runScriptOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			freed := 0
 			s.observe = func(event any) {
 				if f, ok := event.(fact.TargetFreed); ok {
@@ -206,9 +206,9 @@ func pushesOn(disk *memory.Disk, job string) (n int) {
 // The job's state record names the checkpoint from which a restarted gate continues. It must be written even if only a
 // push was added, as here for a job that has moved up in the queue.
 func TestARestartedGateContinuesFromTheLastCheckpoint(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+		runScriptOn(r, disk, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 			pushes, saved, restored := map[string]int{}, map[string]uint64{}, map[string]uint64{}
 			s.observe = func(event any) {
 				switch f := event.(type) {
@@ -239,8 +239,8 @@ func TestARestartedGateContinuesFromTheLastCheckpoint(t *testing.T) {
 
 // Workers ignore a manager whose term is lower than the last term that they have followed.
 func TestTheTermsOfADatacenterWithoutJobsGrowAcrossRestarts(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		playOn(r, &memory.Disk{}, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScriptOn(r, &memory.Disk{}, nil, func(s *stage) {
 			s.register(7)
 			before := s.register(8)
 			for range 2 { // the first restart removes what the ledger has of the datacenter
@@ -256,12 +256,12 @@ func TestTheTermsOfADatacenterWithoutJobsGrowAcrossRestarts(t *testing.T) {
 
 // Whoever cancels a job wants its load to stop, also when the disk is full.
 func TestACancellationThatCannotBeStoredStopsTheLoad(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			job := s.job().Job
 			disk.Faults.Full = 1000
-			_, _ = call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeOf(job, "wf"))
+			_, _ = call[protocol.StreamClosed](s, protocol.MethodStreamClose, s.closeRequest(job, "wf"))
 			s.sleep(time.Second)
 			for range 2 {
 				_, err := call[protocol.Cancelling](s, protocol.MethodCancel, &protocol.Cancel{Job: job})
@@ -269,7 +269,7 @@ func TestACancellationThatCannotBeStoredStopsTheLoad(t *testing.T) {
 				require.ErrorContains(r, err, "is being stopped, but")
 				require.ErrorContains(r, err, ledger.ErrFull.Error())
 				s.sleep(time.Second)
-				require.Len(r, s.ended, 1)
+				require.Len(r, s.jobEnds, 1)
 			}
 			disk.Faults.Full = 0
 			s.sleep(2 * time.Second)
@@ -281,16 +281,16 @@ func TestACancellationThatCannotBeStoredStopsTheLoad(t *testing.T) {
 }
 
 func TestACancellationStopsTheLoadWhenItTurnsOutThatItCannotBeStored(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			job := s.job().Job
 			s.sleep(time.Second)
 			disk.Faults.Full = 1000
 			accepted := false
 			s.env.Go("cancel", func() { accepted = s.cancel(job).Accepted })
 			s.sleep(time.Second)
-			require.Len(r, s.ended, 1)
+			require.Len(r, s.jobEnds, 1)
 			require.False(r, accepted, "nothing is promised yet")
 			disk.Faults.Full = 0
 			s.sleep(2 * time.Second)
@@ -301,9 +301,9 @@ func TestACancellationStopsTheLoadWhenItTurnsOutThatItCannotBeStored(t *testing.
 
 // A single record that is damaged, or that only another version can read, does not keep other jobs from continuing.
 func TestAJobThatCannotBeReadStaysInTheLedgerAndStopsNoOther(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}
-		playOn(r, disk, func(c *Config) { c.Retention, c.KeyMemory = time.Minute, time.Minute }, func(s *stage) {
+		runScriptOn(r, disk, func(c *Config) { c.Retention, c.KeyMemory = time.Minute, time.Minute }, func(s *stage) {
 			bad, good := s.job().Job, s.submit("other", func(*protocol.JobSpec) {}).Job
 			s.gate.Crash()
 			record := "job/" + bad + check.Draw(r, "damaged is", "/plan", "/state")
@@ -342,8 +342,8 @@ func TestADeadlineThatPassesWithoutAGateLosesNoResult(t *testing.T) {
 		{"the datacenter does not return", protocol.EndUnknown, false, protocol.JobTimeout},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			simtest.CheckWith(t, few, func(r *check.Run) {
-				playOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+			simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+				runScriptOn(r, &memory.Disk{}, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 					job := s.submit("k", func(spec *protocol.JobSpec) {
 						spec.Deadline, spec.ResultWait = 10*time.Second, 5*time.Second
 						if c.dependent {
@@ -374,9 +374,9 @@ func TestADeadlineThatPassesWithoutAGateLosesNoResult(t *testing.T) {
 // Every request about a job whose retention time has ended gets a reply, even a request that arrives while the job is
 // being removed from the ledger.
 func TestEveryRequestAboutAJobThatIsForgottenIsAnswered(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{Faults: memory.Faults{Latency: 300 * time.Millisecond}}
-		playOn(r, disk, nil, func(s *stage) {
+		runScriptOn(r, disk, nil, func(s *stage) {
 			job := s.job().Job
 			s.end(job, "wf")
 			for known := true; known; {
@@ -395,9 +395,9 @@ func TestEveryRequestAboutAJobThatIsForgottenIsAnswered(t *testing.T) {
 }
 
 func TestAJobForAllDatacentersWaitsForTheDatacentersInTheLedger(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		returns := check.Draw(r, "the second datacenter returns", true, false)
-		playOn(r, &memory.Disk{}, nil, func(s *stage) {
+		runScriptOn(r, &memory.Disk{}, nil, func(s *stage) {
 			second := hello("second", 7)
 			registerSecond := func() {
 				_, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &second)
@@ -439,8 +439,8 @@ func TestAJobForAllDatacentersWaitsForTheDatacentersInTheLedger(t *testing.T) {
 }
 
 func TestARestartedGateKnowsWhichManagerLeads(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		playOn(r, &memory.Disk{}, nil, func(s *stage) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScriptOn(r, &memory.Disk{}, nil, func(s *stage) {
 			// place identifies the manager's machine and address.
 			registerAt := func(place string, boot uint64) protocol.GateHello {
 				hello, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &protocol.ManagerHello{

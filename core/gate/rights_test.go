@@ -31,7 +31,7 @@ func TestAPolicyDecidesWhoSubmitsWhat(t *testing.T) {
 			spec := goodJob()
 			spec.Datacenters = []string{"dc-a"}
 			change(&spec)
-			spec, err := g.config.complete(spec)
+			spec, err := g.config.completeSpec(spec)
 			require.NoError(r, err)
 			j, _, err := g.accept(&protocol.Submit{Key: key, Spec: spec}, spec, owner)
 			return j, err

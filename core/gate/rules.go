@@ -69,8 +69,8 @@ func newLeaseRules(e *election) *leaseRules {
 	return r
 }
 
-// calling is called before a request for the lease, and the function that it returns is called with the result.
-func (r *leaseRules) calling() func(holder ledger.Candidate, err error) {
+// beforeLeaseCall is called before a request for the lease, and the function that it returns is called with the result.
+func (r *leaseRules) beforeLeaseCall() func(holder ledger.Candidate, err error) {
 	if r == nil {
 		return func(ledger.Candidate, error) {}
 	}
@@ -134,7 +134,7 @@ func (r *rules) calling(c duty.Call) {
 	case *protocol.Adopt, *protocol.Open, *protocol.JobEnd, *protocol.Extend:
 		if !r.t.holdsLease() {
 			r.Fail("a gate commands managers only while it has the lease", "%T goes to %v, but the lease ended at %v",
-				c.Request, c.To, core.Instant(r.t.until.Load()))
+				c.Request, c.To, core.Instant(r.t.leadsUntil.Load()))
 		}
 	}
 }

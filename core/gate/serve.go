@@ -21,7 +21,7 @@ func (t *term) findFor(r rpc.Responder, id, method string) *driver {
 	case t.unreadable[id] != nil:
 		r.Fail(t.unreadable[id].refusal)
 	case d == nil:
-		t.deny(id, r)
+		t.replyNoSuchJob(id, r)
 	case t.isPermitted(r, d.owner, id, method):
 		return d
 	}
@@ -121,7 +121,7 @@ func (t *term) forward(id string, in wire.Message, r rpc.Responder) {
 	} else if u := t.unreadable[id]; u != nil {
 		r.Fail(rpc.Errorf(rpc.Busy, "%s", detailOf(u.refusal)))
 	} else {
-		t.deny(id, r)
+		t.replyNoSuchJob(id, r)
 	}
 }
 

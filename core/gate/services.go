@@ -16,16 +16,16 @@ import (
 
 // services is what all jobs share while a gate leads: the network, the ledger, the managers, the queue and the memory.
 type services struct {
-	env      core.Env
-	ctx      context.Context // outlives the shutdown request, until everything is finished
-	config   Config
-	node     *rpc.Node
-	retries  rpc.RetryPolicy
-	counters *counters
-	boot     uint64        // boot id: random, or the previous gate's id if the ledger has it
-	until    *atomic.Int64 // election.until, when this gate stops leading; nil: the gate always leads
-	writer   *store.Writer // writes to the ledger; nil without a ledger
-	budgets  budgets
+	env        core.Env
+	ctx        context.Context // outlives the shutdown request, until everything is finished
+	config     Config
+	node       *rpc.Node
+	retries    rpc.RetryPolicy
+	counters   *counters
+	boot       uint64        // boot id: random, or the previous gate's id if the ledger has it
+	leadsUntil *atomic.Int64 // election.until, when this gate stops leading; nil: the gate always leads
+	writer     *store.Writer // writes to the ledger; nil without a ledger
+	budgets    budgets
 
 	// mu guards the fields below, and the fields of term and handle that are marked as guarded by mu.
 	mu      sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
@@ -47,7 +47,7 @@ func (s *services) locked(f func()) {
 
 // holdsLease reports whether it is certain that no other gate leads, unless a clock is wrong.
 func (s *services) holdsLease() bool {
-	return s.until == nil || s.env.Now() < core.Instant(s.until.Load())
+	return s.leadsUntil == nil || s.env.Now() < core.Instant(s.leadsUntil.Load())
 }
 
 // managerOf returns the manager that registered last for a datacenter, even if it is absent now.
@@ -109,8 +109,8 @@ type asker interface {
 	Fail(error)
 }
 
-// deny responds that there is no such job, once it is certain that no other gate leads.
-func (s *services) deny(id string, to asker) {
+// replyNoSuchJob responds that there is no such job, once it is certain that no other gate leads.
+func (s *services) replyNoSuchJob(id string, to asker) {
 	// Promise calls the function once the ledger has confirmed this gate's claim, or fails if the ledger is failing.
 	if err := s.writer.Promise(nil, func() { to.Fail(rpc.Errorf(rpc.NotFound, "job %q", id)) }); err != nil {
 		to.Fail(err)

@@ -25,7 +25,7 @@ func TestSharedJobsLimitsWhatClientsMayDoWithOtherClientsJobs(t *testing.T) {
 		ShareCancel:  "status: ok, follow: ok, listed: 1, cancel: ok",
 	} {
 		t.Run(want, func(t *testing.T) {
-			simtest.CheckWith(t, once, func(r *check.Run) {
+			simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 				w := r.World(sim.Config{})
 				w.AddNode("g", func(env core.Env) {
 					config := DefaultConfig()

@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// complete checks a specification and fills in the gate's defaults.
-func (c *Config) complete(spec protocol.JobSpec) (protocol.JobSpec, error) {
+// completeSpec checks a specification and fills in the gate's defaults.
+func (c *Config) completeSpec(spec protocol.JobSpec) (protocol.JobSpec, error) {
 	if err := jobspec.Validate(&spec); err != nil {
 		return spec, err
 	}

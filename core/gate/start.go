@@ -158,7 +158,7 @@ func (s *starter) dispatch(datacenter string, request *protocol.Dispatch) (*prot
 		return nil, errNewManager
 	}
 	x, _ := s.managerOf(datacenter)
-	if needed, key := request.Workflow.Needs(); x.edition < needed {
+	if needed, key := request.Workflow.Needs(); x.jobFormatVersion < needed {
 		return nil, rpc.Errorf(rpc.Invalid, "its manager has an earlier version of windtunnel, which would ignore "+
 			"%s of workflow %s: upgrade the manager", key, request.Workflow.Name)
 	}

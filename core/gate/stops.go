@@ -66,7 +66,7 @@ func (c *Config) orderOf(in *protocol.Cancel, peer *core.Peer) stops.Order {
 	}
 }
 
-// stopOwner converts the owner of a job to the form that stops.Order.Binds takes, which decides whether an order
+// stopOwner converts the owner of a job to the form that stops.Order.AppliesTo takes, which decides whether an order
 // applies to the job.
 func (c *Config) stopOwner(o owner) *stops.Owner {
 	return &stops.Owner{Client: o.client, Group: c.groupOf(o)}
@@ -98,7 +98,7 @@ func (g *Gate) exchangeStops(_ core.Address, in *stops.Request, r rpc.Responder)
 		}
 	}
 	if t := g.leading(); t != nil {
-		r.Reply(&stops.Reply{Settled: t.obey(in.Orders), Unstored: t.unstoredStops()})
+		r.Reply(&stops.Reply{Settled: t.applyStops(in.Orders), Unstored: t.unstoredStops()})
 	} else {
 		r.Reply(&stops.Reply{Unstored: g.stops.list()})
 	}
@@ -109,7 +109,7 @@ func (g *Gate) exchangeStops(_ core.Address, in *stops.Request, r rpc.Responder)
 func (g *Gate) answerStatus(_ core.Address, in *protocol.StatusRequest, r rpc.Responder) {
 	var sums []measured.Interim
 	if in.Interim {
-		sums = measured.Fit(g.interim.Of(in.Job, g.env.Now()))
+		sums = measured.FitMessage(g.interim.Of(in.Job, g.env.Now()))
 	}
 	if t := g.leading(); t != nil {
 		t.answerStatus(in, sums, r)
@@ -126,16 +126,16 @@ func (g *Gate) answerStatus(_ core.Address, in *protocol.StatusRequest, r rpc.Re
 	r.Reply(&protocol.JobStatus{Interim: sums, StandsBy: detailOf(g.election.standsBy())})
 }
 
-// obey cancels the job of each order whose client may cancel it. It returns the settled orders, which are the orders
-// that are stored in the ledger or cancel nothing. If a job's event queue is full, its order stays unsettled and is
-// retried later.
-func (t *term) obey(orders *stops.List) (settled *stops.List) {
+// applyStops cancels the job of each order whose client may cancel it. It returns the settled orders, which are the
+// orders that are stored in the ledger or cancel nothing. If a job's event queue is full, its order stays unsettled and
+// is retried later.
+func (t *term) applyStops(orders *stops.List) (settled *stops.List) {
 	return orders.Without(func(o stops.Order) bool {
 		d := t.find(o.Job)
 		if d == nil {
 			return t.unreadable[o.Job] != nil
 		}
-		if !o.Binds(t.config.stopOwner(d.owner)) || d.stopStored.Load() {
+		if !o.AppliesTo(t.config.stopOwner(d.owner)) || d.stopStored.Load() {
 			return false
 		}
 		if d.view.Load().Stage < job.Stopping {
@@ -147,7 +147,7 @@ func (t *term) obey(orders *stops.List) (settled *stops.List) {
 
 // unstoredStops obeys the gate's own orders, and returns the orders that managers must keep because the ledger fails.
 func (t *term) unstoredStops() *stops.List {
-	t.stops.remove(t.obey(t.stops.list()))
+	t.stops.remove(t.applyStops(t.stops.list()))
 	if _, err := t.writer.Failure(); err == nil {
 		return nil
 	}

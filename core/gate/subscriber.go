@@ -59,7 +59,7 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 // `windtunnel list` reads the results of ended jobs, and without a further push the gate never learns that this client
 // is gone. A client that is still there subscribes again.
 func (f *feed) dropIdle() {
-	idle := slices.DeleteFunc(slices.Clone(f.subscriptions), func(s *subscription) bool { return s.sent < f.through })
+	idle := slices.DeleteFunc(slices.Clone(f.subscriptions), func(s *subscription) bool { return s.sent < f.sendLimit })
 	if len(idle) >= maxIdle {
 		idle[0].dropped = true
 		idle[0].signal.Notify()
@@ -108,7 +108,7 @@ func (s subscriber) next() (_ *pushlog.Batch, epoch uint64, dropped bool) {
 	h.lock.Lock()
 	defer h.lock.Unlock()
 	log := &h.job.Accounting().Pushes
-	limit := min(maxBatch, log.Count(s.sent, h.feed.through))
+	limit := min(maxBatch, log.Count(s.sent, h.feed.sendLimit))
 	if h.env.Rare("gate/one-push-a-call") && limit < maxBatch/4 { // A longer backlog would delay the client too much.
 		limit = min(limit, 1)
 	}

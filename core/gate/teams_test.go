@@ -36,7 +36,7 @@ func withTeams(t *testing.T, f func(r *check.Run, g *term, policy membership, su
 		policy := membership{"tom": "shop", "ann": "shop", "eva": "ads"}
 		g.config.Policy = policy
 		f(r, g, policy, func(client string) *driver {
-			spec, err := g.config.complete(goodJob())
+			spec, err := g.config.completeSpec(goodJob())
 			require.NoError(r, err)
 			d, _, err := g.accept(&protocol.Submit{Key: "build-42", Spec: spec}, spec, client)
 			require.NoError(r, err)

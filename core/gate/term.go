@@ -27,7 +27,7 @@ type term struct {
 	cancel context.CancelFunc
 	rules  *rules                // the term's invariants; nil in production
 	stops  *stopBook             // the cancellations that the ledger may lack; points to Gate.stops
-	upkeep core.Signal           // wakes the task that runs keepUp
+	upkeep core.Signal           // wakes the task that runs runUpkeep
 	begun  atomic.Bool           // the jobs are restored, and the term serves requests
 	failed atomic.Pointer[error] // the error that has ended the term
 
@@ -109,7 +109,7 @@ func (t *term) jobConfig(plan *job.Plan) job.Config {
 			Observer: t.env, Windows: plan.Spec.Windows, PushInterval: c.PushInterval, PushBytes: c.PushBytes,
 			LogPushes: c.ReplayLog, LogBytes: int(c.Memory / logShare),
 		},
-		Counters: &t.counters.Counters, Boot: t.boot, Ledger: t.writer != nil, SharedLedger: t.until != nil,
+		Counters: &t.counters.Counters, Boot: t.boot, Ledger: t.writer != nil, SharedLedger: t.leadsUntil != nil,
 		Heartbeat: c.Heartbeat, QueueWait: c.QueueWait, CancelWait: c.CancelWait, Retention: c.Retention,
 		PushTimeout: c.PushTimeout, Lease: c.Lease, Owner: c.stopOwner(owner{plan.Owner, plan.Team}),
 	}
@@ -177,8 +177,8 @@ func (t *term) find(id string) *driver {
 	return t.jobs[id]
 }
 
-// all returns the jobs, in the order of their acceptance. A nil term has no jobs.
-func (t *term) all() (jobs []*driver) {
+// allJobs returns the jobs, in the order of their acceptance. A nil term has no jobs.
+func (t *term) allJobs() (jobs []*driver) {
 	if t != nil {
 		t.locked(func() { jobs = slices.Clone(t.order) })
 	}
@@ -188,7 +188,7 @@ func (t *term) all() (jobs []*driver) {
 // write is the task that writes the ledger. It ends the term when another process has claimed the ledger.
 func (t *term) write() {
 	err := t.writer.Run(t.ctx, t.counters.commits.add, func() {
-		for _, d := range t.all() {
+		for _, d := range t.allJobs() {
 			d.signal.Notify() // a job that is ending now stops its load without waiting for the ledger
 		}
 	})
@@ -199,7 +199,7 @@ func (t *term) write() {
 func (t *term) fail(err error) {
 	if t.ctx.Err() == nil {
 		text := "gate ends"
-		if t.until != nil {
+		if t.leadsUntil != nil {
 			text = "the gate stands by"
 		}
 		t.env.Log().Error(text, "error", err)
@@ -208,8 +208,9 @@ func (t *term) fail(err error) {
 	}
 }
 
-// keepUp is the task that expires the backpressure levels of managers that have fallen silent, and trims the push logs.
-func (t *term) keepUp() {
+// runUpkeep is the task that expires the backpressure levels of managers that have fallen silent, and trims the push
+// logs.
+func (t *term) runUpkeep() {
 	for t.ctx.Err() == nil {
 		t.trimLogs()
 		wait := core.Forever
@@ -230,7 +231,7 @@ func (t *term) trimLogs() {
 	if t.budgets.logs.fill() <= 1 {
 		return
 	}
-	jobs := t.all()
+	jobs := t.allJobs()
 	slices.SortStableFunc(jobs, func(a, b *driver) int { return cmp.Compare(b.logBytes.Load(), a.logBytes.Load()) })
 	for _, d := range jobs {
 		if t.budgets.logs.fill() > 1 {

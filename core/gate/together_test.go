@@ -25,17 +25,17 @@ func (s *stage) parallel(cores ...uint32) string {
 }
 
 func TestWorkflowsThatDoNotWaitForEachOtherStartTogether(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
-		play(r, nil, func(s *stage) {
-			s.observe = func(any) { s.full = len(s.dispatched) >= 2 } // The datacenter refuses the third.
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			s.observe = func(any) { s.noRoom = len(s.dispatched) >= 2 } // The datacenter refuses the third.
 			job := s.parallel(1, 2, 1)
 			s.observe = nil
 			require.Equal(r, "b", s.dispatched[0].Workflow.Name, "b needs cores of its own, so it goes first")
 			for _, w := range s.status(job).Workflows {
 				require.Equal(r, protocol.WorkflowDispatched, w.State, "%s must wait for the refused workflow", w.Name)
 			}
-			s.full = false
-			s.beat(2 * time.Second)
+			s.noRoom = false
+			s.sendHeartbeats(2 * time.Second)
 			for _, w := range s.status(job).Workflows {
 				require.Equal(r, protocol.WorkflowRunning, w.State)
 			}
@@ -53,8 +53,8 @@ func TestAJobThatDoesNotFitDoesNotStartAndSaysWhatItNeeds(t *testing.T) {
 			"5 cores are needed at once in datacenter dc, which has 4"},
 		{"shared cores", []uint32{1, 1, 1, 1, 1, 1}, ""},
 	} {
-		simtest.CheckWith(t, once, func(r *check.Run) {
-			play(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
+		simtest.CheckWith(t, oneSeed, func(r *check.Run) {
+			runScript(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {
 				job := s.parallel(c.cores...)
 				if c.want == "" {
 					require.Equal(r, protocol.JobRunning, s.status(job).State, c.name)
@@ -62,7 +62,7 @@ func TestAJobThatDoesNotFitDoesNotStartAndSaysWhatItNeeds(t *testing.T) {
 				}
 				require.Equal(r, protocol.JobQueued, s.status(job).State, c.name)
 				require.Equal(r, "waiting for workers to join: "+c.want, s.status(job).Message, c.name)
-				s.beat(2 * time.Minute)
+				s.sendHeartbeats(2 * time.Minute)
 				require.Equal(r, protocol.JobTimeout, s.status(job).State, c.name)
 				require.Contains(r, s.status(job).Message, c.want, c.name)
 				require.Empty(r, s.dispatched, c.name)

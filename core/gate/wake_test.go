@@ -20,9 +20,9 @@ import (
 // A queued workflow also polls its datacenters every second, which would hide a missing notification.
 //
 // The tests of this file use the stage of node_test.go: a gate, and a scripted peer that acts as manager and client.
-// playExact runs a script once, without delays of tasks. s.register(7) registers the manager with the boot ID 7, and
-// s.say sends one entry of a worker's statistics. s.before runs before the client responds to the next pushes. A moment
-// is long enough for a few messages to arrive.
+// runExactScript runs a script once, without delays of tasks. s.register(7) registers the manager with the boot ID 7,
+// and s.say sends one entry of a worker's statistics. s.before runs before the client responds to the next pushes. A
+// moment is long enough for a few messages to arrive.
 func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 	beat := func(s *stage, cores, free uint32) {
 		in := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7, Cores: cores, Free: free}
@@ -44,9 +44,9 @@ func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 		}, func(s *stage) { beat(s, 2, 1) }, "2 cores are needed at once in datacenter dc, which has 1"},
 		"cores become free": {func(s *stage) {
 			s.register(7)
-			s.full = true
+			s.noRoom = true
 		}, func(s *stage) {
-			s.full = false
+			s.noRoom = false
 			beat(s, 4, 4)
 		}, "waiting for datacenter dc: no room"},
 		"its target becomes free": {func(s *stage) {
@@ -57,15 +57,15 @@ func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 		}, func(s *stage) { s.end(first, "wf") }, "waiting for the job that has its target http://k"},
 		"the job before it is cancelled": {func(s *stage) {
 			s.register(7)
-			s.full = true
+			s.noRoom = true
 			first = s.submitNow(submission("first"))
 		}, func(s *stage) {
-			s.full = false
+			s.noRoom = false
 			s.cancel(first)
 		}, "waiting for those before it"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+			runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 				c.block(s)
 				job := s.submitNow(submission("k"))
 				s.sleep(queuePollInterval / 2)
@@ -84,13 +84,13 @@ func TestAWaitingJobStartsAsSoonAsItCan(t *testing.T) {
 
 func TestOnlyDispatchesWithoutAResponseInARowCountTowardsGivingUp(t *testing.T) {
 	change := func(c *Config) { c.DispatchTimeout = time.Second }
-	playExact(t, inMemory, change, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
-		s.full, s.dispatchesFail = true, true
+		s.noRoom, s.dispatchesFail = true, true
 		job := s.submitNow(submission("k"))
 		for range 2 {
 			s.dispatchesLost = 8
-			s.beat(maxUnanswered)
+			s.sendHeartbeats(maxUnanswered)
 			require.Zero(r, s.dispatchesLost)
 			require.Equal(r, protocol.JobQueued, s.status(job).State)
 		}
@@ -99,10 +99,10 @@ func TestOnlyDispatchesWithoutAResponseInARowCountTowardsGivingUp(t *testing.T) 
 
 // A manager's backpressure level applies to its jobs at once. It expires if the manager is silent or is replaced.
 func TestALevelAppliesAtOnceAndExpiresWithItsManager(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
 		s.subscribe(job)
-		s.say(streamIn(job), 1, 0, 3)
+		s.sendEntry(streamIn(job), 1, 0, 3)
 		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject + 1})
 		require.Equal(r, backpressure.Reject, s.status(job).Level)
 		require.Equal(r, backpressure.Reject, s.status(s.submitNow(submission("later"))).Level)
@@ -115,12 +115,12 @@ func TestALevelAppliesAtOnceAndExpiresWithItsManager(t *testing.T) {
 		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject})
 		s.register(8)
 		require.Equal(r, backpressure.None, s.status(job).Level, "a new manager starts without backpressure")
-		require.Len(r, roletest.Facts[fact.Level](&s.seen), 8, "four changes of each job")
+		require.Len(r, roletest.Facts[fact.Level](&s.recorder), 8, "four changes of each job")
 	})
 }
 
 func TestALevelThatARegistrationRenewsExpiresAgain(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
 		s.notify(protocol.MethodRelay, &protocol.Relay{Datacenter: "dc", Boot: 7, Level: backpressure.Reject})
 		s.sleep(4 * time.Second)
@@ -134,7 +134,7 @@ func TestALevelThatARegistrationRenewsExpiresAgain(t *testing.T) {
 // A relay is a manager's message with its workers' entries. Its hints (protocol.Complete) say which windows are
 // complete.
 func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		a, b := s.job().Job, s.submitNow(submission("other"))
 		k := stats.DefaultConfig().Index(stats.At(s.env.Wall()))
 		entry := func(job string, n uint64) stats.Entry {
@@ -152,7 +152,7 @@ func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
 		})
 		require.Equal(r, []uint64{3, 1}, []uint64{s.status(a).Totals.OK, s.status(b).Totals.OK})
 		require.EqualValues(r, 1, s.status(a).Version, "a job's entries in one relay are merged in one step")
-		taken := roletest.Facts[fact.WindowTaken](&s.seen)
+		taken := roletest.Facts[fact.WindowTaken](&s.recorder)
 		require.Len(r, taken, 1)
 		require.Equal(r, b, taken[0].Job)
 	})
@@ -161,27 +161,27 @@ func TestARelayIsSplitByJobAndItsHintsCloseWindowsAtOnce(t *testing.T) {
 // A mark (the acknowledgement of entries) waits for the next periodic checkpoint of the ledger. A client's request,
 // such as a cancellation, is committed at once.
 func TestMarksWaitForTheIntervalOfCheckpointsAndRequestsDoNot(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		job := s.job().Job
 		commits := func(f func()) uint64 {
-			before, _ := s.program.Commits()
+			before, _ := s.underTest.Commits()
 			f()
-			after, _ := s.program.Commits()
+			after, _ := s.underTest.Commits()
 			return after - before
 		}
 		require.Zero(r, commits(func() { s.status(job) }), "nothing has changed")
 		require.EqualValues(r, 4, commits(func() {
 			for n := range uint64(10) {
-				s.say(streamIn(job), n+1, n, 1) // Each call takes 100 ms.
+				s.sendEntry(streamIn(job), n+1, n, 1) // Each call takes 100 ms.
 			}
 		}))
 		disk.Faults.Latency = time.Millisecond
 		s.sleep(2 * time.Second)
-		s.say(streamIn(job), 11, 10, 1)
+		s.sendEntry(streamIn(job), 11, 10, 1)
 		asked := s.env.Now()
 		s.cancel(job)
 		require.Less(r, s.env.Now().Sub(asked), moment)
-		_, took := s.program.Commits()
+		_, took := s.underTest.Commits()
 		require.Positive(r, took)
 	})
 }
@@ -189,7 +189,7 @@ func TestMarksWaitForTheIntervalOfCheckpointsAndRequestsDoNot(t *testing.T) {
 // A client that subscribes again from an earlier push gets those pushes at once. A client that names a push number
 // beyond the newest push still gets the next push.
 func TestASubscriptionFromAnEarlierOrAFuturePushMissesNothing(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
 		s.subscribe(job)
 		s.sleep(time.Second)
@@ -214,19 +214,19 @@ func TestASubscriptionFromAnEarlierOrAFuturePushMissesNothing(t *testing.T) {
 }
 
 func TestOnlyPushesThatFailInARowEndASubscription(t *testing.T) {
-	playExact(t, inMemory, func(c *Config) { c.PushTries = 2 }, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, func(c *Config) { c.PushTries = 2 }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
-		s.before = func() { s.takesNothing = false }
-		s.takesNothing = true
+		s.before = func() { s.confirmsNoPush = false }
+		s.confirmsNoPush = true
 		s.subscribe(job)
 		for n := range uint64(3) {
 			s.sleep(3 * time.Second)
-			s.before = func() { s.takesNothing = false }
-			s.takesNothing = true
-			s.say(streamIn(job), n+1, n, 1)
+			s.before = func() { s.confirmsNoPush = false }
+			s.confirmsNoPush = true
+			s.sendEntry(streamIn(job), n+1, n, 1)
 		}
 		s.sleep(3 * time.Second)
-		require.Equal(r, counts{"push_sends_failed": 4}, roletest.Counts(s.program.Counters()))
+		require.Equal(r, counts{"push_sends_failed": 4}, roletest.Counts(s.underTest.Counters()))
 	}, "gate/one-push-a-call")
 }
 
@@ -243,11 +243,11 @@ func TestEachContactOfAClientKeepsAJobAttended(t *testing.T) {
 			if n == 0 {
 				s.subscribe(job)
 			}
-			s.say(streamIn(job), n+1, n, 1)
+			s.sendEntry(streamIn(job), n+1, n, 1)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+			runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 				s.register(7)
 				job := s.submitNow(in)
 				for n := range uint64(4) {
@@ -256,28 +256,28 @@ func TestEachContactOfAClientKeepsAJobAttended(t *testing.T) {
 				}
 				require.Equal(r, protocol.JobRunning, s.status(job).State)
 				s.sleep(4 * time.Second)
-				require.Equal(r, counts{"jobs_unattended": 1}, roletest.Counts(s.program.Counters()))
+				require.Equal(r, counts{"jobs_unattended": 1}, roletest.Counts(s.underTest.Counters()))
 			})
 		})
 	}
 }
 
 func TestAJobIsForgottenAsSoonAsItsLastSubscriberHasEverything(t *testing.T) {
-	playExact(t, inMemory, func(c *Config) { c.Retention = 0 }, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, func(c *Config) { c.Retention = 0 }, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
 		s.before = func() { s.sleep(time.Second) }
 		s.subscribe(job)
 		s.end(job, "wf")
 		s.sleep(time.Second / 2)
-		require.Len(r, s.program.States(), 1)
+		require.Len(r, s.underTest.States(), 1)
 		s.sleep(time.Second/2 + moment)
-		require.Empty(r, s.program.States())
-		require.Equal(r, []fact.Forgotten{{Job: job}}, roletest.Facts[fact.Forgotten](&s.seen))
+		require.Empty(r, s.underTest.States())
+		require.Equal(r, []fact.Forgotten{{Job: job}}, roletest.Facts[fact.Forgotten](&s.recorder))
 	})
 }
 
 func TestAGateThatShutsDownWaitsForJobsAndThenForClients(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
 		s.before = func() { s.sleep(3 * time.Second) }
 		s.subscribe(job)
@@ -287,22 +287,22 @@ func TestAGateThatShutsDownWaitsForJobsAndThenForClients(t *testing.T) {
 		s.sleep(2500 * time.Millisecond)
 		require.Equal(r, []fact.Leaving{
 			{Waits: "1 jobs to end, the first is " + job}, {Waits: "clients to take the pushes of job " + job}, {},
-		}, roletest.Facts[fact.Leaving](&s.seen))
-		require.NotNil(r, s.final)
+		}, roletest.Facts[fact.Leaving](&s.recorder))
+		require.NotNil(r, s.finalResult)
 	})
 }
 
 // To adopt a job, a new manager takes it over from the previous manager of its datacenter.
 func TestAManagerAdoptsAJobOnceHoweverOftenItRegisters(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		job := s.job().Job
 		elsewhere := submission("elsewhere")
 		elsewhere.Spec.Datacenters = []string{"far"}
 		s.submitNow(elsewhere)
-		s.unanswered = 1
+		s.adoptionsLost = 1
 		require.Equal(r, []string{job}, s.register(8).Adopt)
 		s.sleep(moment)
-		require.Zero(r, s.unanswered, "the adoption is sent at once")
+		require.Zero(r, s.adoptionsLost, "the adoption is sent at once")
 		require.Equal(r, []string{job}, s.register(8).Adopt)
 		s.sleep(10 * time.Second)
 		require.Empty(r, s.register(8).Adopt)
@@ -313,7 +313,7 @@ func TestAManagerAdoptsAJobOnceHoweverOftenItRegisters(t *testing.T) {
 // GateHello.Earlier tells a new manager for how long the previous manager may still respond to workers. The gate must
 // still know that time after its own restart.
 func TestANewManagerLearnsHowLongItsPredecessorMayRespondAfterAGateRestart(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, disk *memory.Disk) {
 		registerAt := func(place string, boot uint64) protocol.GateHello {
 			hello, err := call[protocol.GateHello](s, protocol.MethodManagerRegister, &protocol.ManagerHello{
 				Datacenter: "dc", Boot: boot, Cores: 4, Edition: protocol.Edition, Place: place,
@@ -326,7 +326,7 @@ func TestANewManagerLearnsHowLongItsPredecessorMayRespondAfterAGateRestart(t *te
 		registerAt("first", 1)
 		job := s.submitNow(submission("k"))
 		require.True(r, registerAt("second", 2).Standby)
-		require.Len(r, s.seen.Lines("INFO manager registered"), 1)
+		require.Len(r, s.recorder.Lines("INFO manager registered"), 1)
 		s.sleep(10 * time.Second)
 		require.InDelta(r, 56*time.Second, registerAt("second", 2).Earlier, float64(5*moment))
 		s.gate.Restart()
@@ -348,7 +348,7 @@ func TestKeysLeaveTheLedgerWhenTheyExpire(t *testing.T) {
 		"at a submission":       func(s *stage, _ string) { s.submitNow(submission("third")) },
 		"when a job is removed": func(s *stage, second string) { s.end(second, "wf") },
 	} {
-		playExact(t, withLedger, change, func(r *check.Run, s *stage, disk *memory.Disk) {
+		runExactScript(t, withLedger, change, func(r *check.Run, s *stage, disk *memory.Disk) {
 			s.end(s.job().Job, "wf")
 			second := s.submitNow(submission("second"))
 			s.sleep(15 * time.Second)
@@ -363,7 +363,7 @@ func TestKeysLeaveTheLedgerWhenTheyExpire(t *testing.T) {
 // Only one job at a time may send load to a target. After a restart of the gate, a running job still holds its target,
 // and a queued job does not.
 func TestARestoredJobKeepsItsTargetOnlyIfItHasBegun(t *testing.T) {
-	playExact(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.job()
 		waits := submission("free")
 		waits.Spec.Datacenters = []string{"far"}
@@ -384,11 +384,11 @@ func TestARestoredJobKeepsItsTargetOnlyIfItHasBegun(t *testing.T) {
 // A job that has its cores in one datacenter and waits for a second datacenter stays ahead of a more urgent job.
 // Otherwise two jobs could each hold the cores that the other job waits for.
 func TestAJobThatHasCoresIsNotOvertakenWhileItWaitsForMore(t *testing.T) {
-	playExact(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
+	runExactScript(t, inMemory, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
 		far := new(hello("far", 7))
 		require.NoError(r, s.send(protocol.MethodManagerRegister, far))
-		s.fullFrom = 2
+		s.noRoomFrom = 2
 		both, urgent := submission("both"), submission("urgent")
 		both.Spec.Datacenters, urgent.Spec.Priority = []string{"dc", "far"}, 9
 		s.submitNow(both)

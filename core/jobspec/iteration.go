@@ -79,7 +79,7 @@ func (o *order) checkIteration(i int, iteration *load.Iteration) error {
 			at = stepField(at, n)
 		}
 		for _, part := range partsOf(t) {
-			for _, name := range part.of.IterationPlaceholders() {
+			for _, name := range part.request.IterationPlaceholders() {
 				if iteration.Rows.Has(name) || iteration.ProvidedBefore(min(n, len(iteration.Steps)), name) {
 					continue
 				}

@@ -129,13 +129,13 @@ func (o *order) checkPlaceholders() error {
 				"text: submit the job with the same version of windtunnel as the gate has")
 		}
 		for _, part := range partsOf(t) {
-			for _, name := range part.of.Placeholders() {
+			for _, name := range part.request.Placeholders() {
 				if why := o.unprovided(i, name); why != "" {
 					return errorAt(workflowField(i)+"."+part.key, "${%s}: %s", name, why)
 				}
 			}
 			for _, name := range unusable {
-				if mentions(part.of, "${"+name+".") {
+				if mentions(part.request, "${"+name+".") {
 					return errorAt(workflowField(i)+"."+part.key,
 						"${%s.…}: values of a workflow can only be used "+
 							"if its name has no other characters than letters, digits, '.', '_' and '-': "+
@@ -149,8 +149,8 @@ func (o *order) checkPlaceholders() error {
 
 // part is a part of a request that may have placeholders, with its key in a job file.
 type part struct {
-	key string
-	of  load.Target // a request that has only this part
+	key     string
+	request load.Target // a request that has only this part
 }
 
 func partsOf(t *load.Target) []part {

@@ -87,7 +87,7 @@ func (p Plan) MaxBefore(n int, elapsed time.Duration) uint64 {
 	for i := min(n, last); i <= last; i++ {
 		highest = max(highest, s.pieces[i].whole(end))
 	}
-	return s.part(highest)
+	return s.countInPart(highest)
 }
 
 // afterPause returns the first time, at or after elapsed, that is not in a pause. It is the Duration if the pause has

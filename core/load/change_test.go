@@ -43,17 +43,17 @@ func TestAChangeLeavesEarlierArrivalsAsTheyAre(t *testing.T) {
 		p := changedPlans().Draw(t, "plan")
 		source := p
 		source.Changes = nil
-		want := instants(source)
+		want := arrivalTimes(source)
 		for _, c := range p.Changes {
 			if c.Action == load.SetRate {
 				source = load.Plan{Rate: c.Rate, Duration: p.Duration, Seed: p.Seed}
 			}
 			want = between(want, 0, c.At)
 			if c.Action != load.Pause {
-				want = append(want, between(instants(source), c.At, p.Duration)...)
+				want = append(want, between(arrivalTimes(source), c.At, p.Duration)...)
 			}
 		}
-		require.Equal(t, want, instants(p))
+		require.Equal(t, want, arrivalTimes(p))
 
 		elapsed := time.Duration(rapid.Int64Range(0, int64(p.Duration)).Draw(t, "elapsed"))
 		parts, err := p.Split(weights().Draw(t, "weights"))
@@ -61,7 +61,7 @@ func TestAChangeLeavesEarlierArrivalsAsTheyAre(t *testing.T) {
 		for _, part := range parts {
 			// Before returns how many arrivals are due before a time. MaxBefore returns the most that a worker can have
 			// reached by then, if it is only known to follow the first n changes.
-			require.Len(t, between(instants(part), 0, elapsed), int(part.Before(elapsed)))
+			require.Len(t, between(arrivalTimes(part), 0, elapsed), int(part.Before(elapsed)))
 			highest := uint64(0)
 			for n := len(p.Changes); n >= 0; n-- {
 				earlier := part
@@ -105,7 +105,7 @@ func playChanges(t *testing.T, plan load.Plan, changes ...announced) (planned []
 		}
 		return known
 	}
-	l, err := playUnder(t, context.Background(), w, load.Script{Latency: 10 * ms}, a)
+	l, err := playWithContext(t, context.Background(), w, load.Script{Latency: 10 * ms}, a)
 	require.NoError(t, err)
 	for _, s := range l.samples {
 		planned = append(planned, time.Duration(s.Planned))

@@ -107,7 +107,7 @@ func (t Target) validateChecks() error {
 	if len(t.Checks) > MaxChecks {
 		return invalid("checks", len(t.Checks), "at most 16")
 	}
-	filled := standIn().checks(t.Checks)
+	filled := dummyFiller().checks(t.Checks)
 	for i, k := range t.Checks {
 		if err := filled[i].validate(); err != nil {
 			return err

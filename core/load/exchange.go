@@ -20,8 +20,8 @@ func (t *Tally) WantsExchange(step string, outcome stats.Outcome, status int, ca
 		t.examples.lacks(example{step, outcome, status, cause})
 }
 
-// explain keeps the request and response of a sample as an example, if the sample has them and there is room.
-func (t *Tally) explain(step string, sample *Sample) {
+// keepExample keeps the request and response of a sample as an example, if the sample has them and there is room.
+func (t *Tally) keepExample(step string, sample *Sample) {
 	e := sample.Exchange
 	if e == nil || !t.examples.add(example{step, sample.Outcome, sample.Status, sample.Cause}) {
 		return

@@ -11,7 +11,7 @@ import (
 // Placeholders returns the names that occur as "${name}" or "${name|raw}" in the target's URL, header values and
 // body, each once, in order of occurrence.
 func (t Target) Placeholders() (names []string) {
-	t.fill(placeholder, collect(&names), false)
+	t.fill(parsePlaceholder, collect(&names), false)
 	return names
 }
 
@@ -33,11 +33,11 @@ func (t Target) Placeholders() (names []string) {
 // Values are not searched for placeholders, so Fill must be called only once. A URL, header or body that grows beyond
 // its size limit is truncated, but stays over the limit, so Validate refuses the target.
 func (t Target) Fill(lookup func(name string) (string, bool)) (filled Target, missing string) {
-	return t.fill(placeholder, texts(lookup), false)
+	return t.fill(parsePlaceholder, asValueLookup(lookup), false)
 }
 
-// texts converts a lookup of strings to a lookup of Values.
-func texts(lookup func(name string) (string, bool)) func(name string) (Value, bool) {
+// asValueLookup converts a lookup of strings to a lookup of Values.
+func asValueLookup(lookup func(name string) (string, bool)) func(name string) (Value, bool) {
 	return func(name string) (Value, bool) {
 		value, ok := lookup(name)
 		return Value{Value: value}, ok
@@ -46,7 +46,7 @@ func texts(lookup func(name string) (string, bool)) func(name string) (Value, bo
 
 // FillIteration is like FillStep, for a lookup that returns strings.
 func (t Target) FillIteration(lookup func(name string) (string, bool)) (filled Target, missing string) {
-	return t.FillStep(texts(lookup))
+	return t.FillStep(asValueLookup(lookup))
 }
 
 // FillStep is like Fill for the requests of an Iteration, and also fills their Checks and Provide. A name may be any
@@ -72,7 +72,7 @@ func (t Target) FillKnown(isKnown func(inside string) bool, lookup func(inside s
 	filled, _ := t.fill(func(inside string) (name string, raw, valid bool) {
 		name, raw = strings.CutSuffix(inside, "|raw")
 		return name, raw, isKnown(name)
-	}, texts(lookup), true)
+	}, asValueLookup(lookup), true)
 	return filled
 }
 
@@ -197,9 +197,9 @@ func (t *Target) ReadsWithValues() bool {
 	return slices.ContainsFunc(t.Checks, Check.isTemplate) || slices.ContainsFunc(t.Provide, Provide.isTemplate)
 }
 
-// standIn returns a filler that inserts a dummy value, which is valid in the place of any placeholder. So the text
+// dummyFiller returns a filler that inserts a dummy value, which is valid in the place of any placeholder. So the text
 // around the placeholders can be validated.
-func standIn() *filler {
+func dummyFiller() *filler {
 	return &filler{parse: placeholderOfIteration, lookup: func(string) (Value, bool) {
 		return Value{Value: "200"}, true
 	}}
@@ -311,9 +311,9 @@ func (f *filler) unquoted(text string) string {
 	}
 }
 
-// placeholder parses the text between "${" and "}". An unknown suffix after "|" remains part of the name, which then
-// has no value, so that a typing error is reported instead of sent.
-func placeholder(inside string) (name string, raw, valid bool) {
+// parsePlaceholder parses the text between "${" and "}". An unknown suffix after "|" remains part of the name, which
+// then has no value, so that a typing error is reported instead of sent.
+func parsePlaceholder(inside string) (name string, raw, valid bool) {
 	name, form, formed := strings.Cut(inside, "|")
 	if name == "" || strings.ContainsFunc(name, func(r rune) bool { return r != '.' && notInName(r) }) {
 		return "", false, false

@@ -129,7 +129,7 @@ func (t Target) Clone() Target {
 
 // FillValues is like FillProvided, for a lookup that returns strings.
 func (t Target) FillValues(lookup func(name string) (string, bool)) (filled Target, missing string) {
-	return t.FillProvided(texts(lookup))
+	return t.FillProvided(asValueLookup(lookup))
 }
 
 // FillProvided replaces placeholders by the values of earlier workflows, and returns the first name without a value.
@@ -140,7 +140,7 @@ func (t Target) FillProvided(lookup func(name string) (Value, bool)) (filled Tar
 		lookup = t.withSecrets(lookup)
 	}
 	if t.Iteration == nil {
-		return t.fill(placeholder, lookup, false)
+		return t.fill(parsePlaceholder, lookup, false)
 	}
 	t = t.Clone()
 	t.Iteration.Values = nil
@@ -281,15 +281,15 @@ func (i *Iteration) validate() error {
 		if s.Every < 0 || s.Every > MaxDuration || s.Every > 0 && !s.Once {
 			return invalid("steps.every", s.Every, "at most 720h, and 0 for a step of each iteration")
 		}
-		if err := cmp.Or(s.Spread.validate("steps.pause", s.Pause, MaxPause), s.validateLogic()); err != nil {
+		if err := cmp.Or(s.Spread.validate("steps.pause", s.Pause, MaxPause), s.validateRepeats()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// validateLogic checks the fields that let a user send a step again.
-func (s *Step) validateLogic() error {
+// validateRepeats checks the fields that let a user send a step again.
+func (s *Step) validateRepeats() error {
 	if s.Tries > MaxTries {
 		return invalid("steps.repeat.tries", s.Tries, "at most 1000")
 	}

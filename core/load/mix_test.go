@@ -28,7 +28,7 @@ func TestWorkflowsThatShareAPlanHaveExactlyItsArrivals(t *testing.T) {
 			require.NoError(t, err)
 			for _, part := range workers {
 				require.NoError(t, part.Validate())
-				all := instants(part)
+				all := arrivalTimes(part)
 				require.True(t, slices.IsSorted(all))
 				union = append(union, all...)
 				for i := range part.Arrivals() {
@@ -45,7 +45,7 @@ func TestWorkflowsThatShareAPlanHaveExactlyItsArrivals(t *testing.T) {
 			require.Equal(t, uint64(mix[i])*whole, part*uint64(sum))
 		}
 		slices.Sort(union)
-		require.Equal(t, instants(p), append([]time.Duration{}, union...))
+		require.Equal(t, arrivalTimes(p), append([]time.Duration{}, union...))
 	})
 }
 
@@ -55,7 +55,7 @@ func TestWorkflowsThatShareAPlanTakeTurns(t *testing.T) {
 	parts, err := plan.Mix([]uint32{7, 3})
 	require.NoError(t, err)
 	at := func(p load.Plan) (all []int64) {
-		for _, d := range instants(p) {
+		for _, d := range arrivalTimes(p) {
 			all = append(all, d.Milliseconds()/100)
 		}
 		return all

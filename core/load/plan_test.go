@@ -35,8 +35,8 @@ func weights() *rapid.Generator[[]uint32] {
 	return rapid.SliceOfN(rapid.Uint32Range(1, 40), 1, 6)
 }
 
-// instants returns the planned time of each arrival.
-func instants(p load.Plan) []time.Duration {
+// arrivalTimes returns the planned time of each arrival.
+func arrivalTimes(p load.Plan) []time.Duration {
 	all := make([]time.Duration, p.Arrivals())
 	for i := range all {
 		all[i] = p.At(uint64(i))
@@ -82,7 +82,7 @@ func TestDueCountsTheArrivalsUpToATime(t *testing.T) {
 		parts, err := p.Split(weights().Draw(t, "weights"))
 		require.NoError(t, err)
 		p = rapid.SampledFrom(append(parts, p)).Draw(t, "part")
-		all := instants(p)
+		all := arrivalTimes(p)
 		elapsed := time.Duration(rapid.Int64Range(-1, int64(p.Duration)+1).Draw(t, "elapsed"))
 		if len(all) > 0 && rapid.Bool().Draw(t, "on the instant") {
 			elapsed = rapid.SampledFrom(all).Draw(t, "instant")
@@ -109,7 +109,7 @@ func TestSplitPartsTogetherHaveExactlyThePlansArrivals(t *testing.T) {
 			require.NoError(t, err)
 			for _, s := range shards {
 				require.NoError(t, s.Validate())
-				all := instants(s)
+				all := arrivalTimes(s)
 				require.True(t, slices.IsSorted(all))
 				union = append(union, all...)
 				for i := range s.Arrivals() {
@@ -118,7 +118,7 @@ func TestSplitPartsTogetherHaveExactlyThePlansArrivals(t *testing.T) {
 			}
 		}
 		slices.Sort(union)
-		require.Equal(t, instants(p), append([]time.Duration{}, union...))
+		require.Equal(t, arrivalTimes(p), append([]time.Duration{}, union...))
 		require.Len(t, numbers, len(union), "no two arrivals have the same number")
 		for n := range p.Arrivals() {
 			require.Contains(t, numbers, n)

@@ -61,26 +61,26 @@ func (s *schedule) prepare() {
 	}
 }
 
-func (s *schedule) arrivals() uint64 { return s.part(s.whole(s.plan.Duration)) }
+func (s *schedule) arrivals() uint64 { return s.countInPart(s.whole(s.plan.Duration)) }
 
-// part returns how many of the whole plan's first n arrivals belong to this part. In a closed plan, any n above 0 gives
-// all iterations of this part's users.
-func (s *schedule) part(n uint64) uint64 {
+// countInPart returns how many of the whole plan's first n arrivals belong to this part. In a closed plan, any n above
+// 0 gives all iterations of this part's users.
+func (s *schedule) countInPart(n uint64) uint64 {
 	if s.plan.Closed && n > 0 {
 		return s.plan.Users() * uint64(s.plan.Iterations)
 	}
-	return s.plan.part(n)
+	return s.plan.countInPart(n)
 }
 
 func (s *schedule) due(elapsed time.Duration) uint64 {
 	if elapsed < 0 {
 		return 0
 	}
-	return s.part(s.whole(min(elapsed, s.plan.Duration-1) + 1))
+	return s.countInPart(s.whole(min(elapsed, s.plan.Duration-1) + 1))
 }
 
 func (s *schedule) at(i uint64) time.Duration {
-	i = s.plan.position(i)
+	i = s.plan.indexInWhole(i)
 	switch {
 	case s.pieces != nil:
 		p := s.pieceOf(i)
@@ -99,7 +99,7 @@ func (s *schedule) whole(end time.Duration) uint64 {
 	case end <= 0:
 		return 0
 	case s.plan.Closed: // users may start at once
-		return s.plan.highest() * uint64(s.plan.Iterations)
+		return s.plan.peakRate() * uint64(s.plan.Iterations)
 	case s.pieces != nil:
 		return s.pieces[s.pieceBefore(end)].whole(end)
 	case s.curve == nil:
@@ -128,16 +128,16 @@ func (p Plan) Number(i uint64) uint64 {
 	return p.First + i
 }
 
-// position returns the number that arrival i of this part has in the whole plan, which workflows may share.
-func (p Plan) position(i uint64) uint64 {
+// indexInWhole returns the number that arrival i of this part has in the whole plan, which workflows may share.
+func (p Plan) indexInWhole(i uint64) uint64 {
 	for k := len(p.Shares) - 1; k >= 0; k-- {
 		i = p.Shares[k].position(i)
 	}
 	return i
 }
 
-// part returns how many of the whole plan's first n arrivals belong to this part.
-func (p Plan) part(n uint64) uint64 {
+// countInPart returns how many of the whole plan's first n arrivals belong to this part.
+func (p Plan) countInPart(n uint64) uint64 {
 	for _, s := range p.Shares {
 		n = s.part(n)
 	}

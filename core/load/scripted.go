@@ -104,7 +104,7 @@ type play struct {
 // it does not ask Assignment.MayRelease.
 func (r *play) mayContinue(ctx context.Context) error {
 	switch {
-	case r.broken():
+	case r.mustFail():
 		return ErrBroken
 	case r.pacer.Finished():
 		return context.Cause(ctx)
@@ -117,7 +117,7 @@ func (r *play) mayContinue(ctx context.Context) error {
 // became due while the task was late, because the node was paused or slow, are sent now.
 func (r *play) release(now core.Instant) {
 	for range r.pacer.Due(now) {
-		if r.broken() {
+		if r.mustFail() {
 			return
 		}
 		if tap, ok := r.Tap.(NumberTap); ok {
@@ -129,7 +129,7 @@ func (r *play) release(now core.Instant) {
 			sent = now
 		}
 		r.recordEnded(sent)
-		r.misbehave()
+		r.panicOrHangIfDue()
 		if len(r.inFlight) >= r.a.InFlight() {
 			if r.Tap != nil {
 				r.Tap.NotStarted(r.a.Stream, 1)
@@ -216,12 +216,12 @@ func (r *play) lookForChanges(plan *Plan, at core.Instant) core.Instant {
 	return at
 }
 
-// broken reports whether the engine must fail now.
-func (r *play) broken() bool { return r.Script.BreakAt > 0 && r.taken >= r.Script.BreakAt }
+// mustFail reports whether the engine must fail now.
+func (r *play) mustFail() bool { return r.Script.BreakAt > 0 && r.taken >= r.Script.BreakAt }
 
 // result returns the error that stopped the run, or nil if all arrivals were released and the engine has not failed.
 func (r *play) result(stopped error) error {
-	if r.pacer.Finished() && !r.broken() {
+	if r.pacer.Finished() && !r.mustFail() {
 		return nil
 	}
 	return stopped
@@ -243,8 +243,9 @@ func (r *play) drain(now core.Instant) {
 	}
 }
 
-// misbehave panics or hangs at the arrival that the script names, to test that a worker survives a faulty engine.
-func (r *play) misbehave() {
+// panicOrHangIfDue panics or hangs at the arrival that the script names, to test that a worker survives a faulty
+// engine.
+func (r *play) panicOrHangIfDue() {
 	r.taken++
 	if r.taken == r.Script.PanicAt {
 		panic(fmt.Sprintf("scripted engine: panics at arrival %d, as told", r.taken))

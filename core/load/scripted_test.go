@@ -28,11 +28,11 @@ func assignment(perSecond uint64, d time.Duration) load.Assignment {
 // It returns what the engine's tap, a hook that sees each request, has observed. A request is released when the engine
 // sends it.
 func play(t require.TestingT, w *world, script load.Script, a load.Assignment) (*log, error) {
-	return playUnder(t, context.Background(), w, script, a)
+	return playWithContext(t, context.Background(), w, script, a)
 }
 
-// playUnder is play with a context.
-func playUnder(
+// playWithContext is play with a context.
+func playWithContext(
 	t require.TestingT, ctx context.Context, w *world, script load.Script, a load.Assignment,
 ) (*log, error) {
 	l := &log{now: w.Now}
@@ -137,7 +137,7 @@ func TestNothingIsReleasedAfterTheContextEnded(t *testing.T) {
 	a := assignment(100, 10*time.Second)
 	a.Drain = 90 * ms // not a whole number of steps
 	// Requests of the last 150 ms are in flight; the earlier half gets responses within a.Drain.
-	l, err := playUnder(t, ctx, w, load.Script{Latency: 150 * ms}, a)
+	l, err := playWithContext(t, ctx, w, load.Script{Latency: 150 * ms}, a)
 	require.ErrorIs(t, err, cause)
 	require.Equal(t, core.Instant(1000*ms), l.released[len(l.released)-1])
 	require.Len(t, l.released, 101)
@@ -150,7 +150,7 @@ func TestEngineStopsAtOnceWithoutDrain(t *testing.T) {
 	w := newWorld(1)
 	ctx, cancel := context.WithCancel(context.Background())
 	w.at(core.Instant(1010*ms), cancel)
-	l, err := playUnder(t, ctx, w, load.Script{Latency: 500 * ms}, assignment(100, 10*time.Second))
+	l, err := playWithContext(t, ctx, w, load.Script{Latency: 500 * ms}, assignment(100, 10*time.Second))
 	require.ErrorIs(t, err, context.Canceled)
 	require.Equal(t, core.Instant(1010*ms), w.now)
 	require.Equal(t, 52, l.count(stats.OK), "requests that ended before the cancellation count as OK")
@@ -260,7 +260,7 @@ func TestAScriptCanMakeTheEnginePanicOrHang(t *testing.T) {
 	w.at(core.Instant(time.Hour), cancel)
 	w.at(core.Instant(2*time.Hour), func() { panic("still running") })
 	require.PanicsWithValue(t, "still running", func() {
-		_, _ = playUnder(t, ctx, w, load.Script{HangAt: 3}, assignment(10, time.Second))
+		_, _ = playWithContext(t, ctx, w, load.Script{HangAt: 3}, assignment(10, time.Second))
 	})
 }
 
@@ -341,7 +341,7 @@ func TestEveryArrivalIsAccountedForOnce(t *testing.T) {
 			Tail:    time.Duration(rapid.Int64Range(0, int64(time.Second)).Draw(t, "tail")),
 			Unknown: rapid.Uint32Range(0, 5000).Draw(t, "unknown"),
 		}
-		l, err := playUnder(t, ctx, w, script, a)
+		l, err := playWithContext(t, ctx, w, script, a)
 		if err == nil {
 			require.Equal(t, a.Plan.Arrivals(), uint64(len(l.released)+l.notStarted))
 		} else {

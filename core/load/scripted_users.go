@@ -24,7 +24,7 @@ func (r *play) runUsers(ctx context.Context) error {
 			return nil
 		}
 		stopped := context.Cause(ctx)
-		if r.broken() {
+		if r.mustFail() {
 			stopped = ErrBroken
 		} else if waiting {
 			stopped = r.a.MayRelease(ctx)
@@ -46,7 +46,7 @@ func (r *play) runUsers(ctx context.Context) error {
 
 // playUsers starts and ends iterations in the order in which they are due, up to now.
 func (r *play) playUsers(crowd *Crowd, now core.Instant, mayStart bool) {
-	for !r.broken() {
+	for !r.mustFail() {
 		next, waiting := crowd.Next()
 		switch {
 		case len(r.inFlight) > 0 && r.inFlight[0].End <= now && (!waiting || r.inFlight[0].End <= next.Planned):
@@ -59,7 +59,7 @@ func (r *play) playUsers(crowd *Crowd, now core.Instant, mayStart bool) {
 			if sent > r.wakesAt {
 				sent = now
 			}
-			r.misbehave()
+			r.panicOrHangIfDue()
 			if sample, pending := r.send(next.Planned, sent, now); pending {
 				sample.User = next.User
 				r.inFlight.push(sample)

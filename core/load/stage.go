@@ -50,7 +50,7 @@ func (p Plan) validateStages() error {
 			return invalid(fmt.Sprintf("stages[%d]", i), Rate{Count: highest, Per: p.Rate.Per}, "at most 10000000/s")
 		}
 	}
-	if p.highest() == 0 {
+	if p.peakRate() == 0 {
 		return invalid("stages", "0", "a rate over 0 in at least one stage")
 	}
 	return p.validateTimes("stages")

@@ -87,7 +87,7 @@ func TestStagesArriveWhenExpected(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []time.Duration
-			for _, at := range instants(load.WithStages(second, c.stages...)) {
+			for _, at := range arrivalTimes(load.WithStages(second, c.stages...)) {
 				got = append(got, at.Round(time.Millisecond)/time.Millisecond)
 			}
 			require.Equal(t, c.want, got)
@@ -103,7 +103,7 @@ func TestStagesOfOneRateAreAConstantRate(t *testing.T) {
 		if first > 0 {
 			stages = append(stages, load.Stage{From: p.Rate.Count, To: p.Rate.Count, For: first})
 		}
-		require.Equal(t, instants(p), instants(load.WithStages(p.Rate.Per, stages...)))
+		require.Equal(t, arrivalTimes(p), arrivalTimes(load.WithStages(p.Rate.Per, stages...)))
 	})
 }
 
@@ -166,7 +166,7 @@ func TestEveryKindOfPlanCanBeSplitAndResumed(t *testing.T) {
 		require.NoError(t, err)
 		union := []time.Duration{}
 		for _, part := range parts {
-			all := instants(part)
+			all := arrivalTimes(part)
 			require.True(t, slices.IsSorted(all))
 			for i, at := range all {
 				require.Equal(t, at, p.At(part.Number(uint64(i))))
@@ -177,7 +177,7 @@ func TestEveryKindOfPlanCanBeSplitAndResumed(t *testing.T) {
 			union = append(union, all...)
 		}
 		slices.Sort(union)
-		require.Equal(t, instants(p), union)
+		require.Equal(t, arrivalTimes(p), union)
 
 		var sent load.Plan
 		require.NoError(t, wire.Unmarshal(wire.Marshal(&parts[0]), &sent))

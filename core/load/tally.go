@@ -81,7 +81,7 @@ func (t *Tally) Done(sample Sample) {
 		to.Active(sample.Active)
 	}
 	s.mu.Unlock()
-	t.explain("", &sample)
+	t.keepExample("", &sample)
 }
 
 // Step implements StepRecorder.
@@ -90,7 +90,7 @@ func (t *Tally) Step(name string, sample Sample) {
 	s := t.lock()
 	s.tallies[t.classOf(&sample)].Step(t.countedAs(name), measured)
 	s.mu.Unlock()
-	t.explain(name, &sample)
+	t.keepExample(name, &sample)
 }
 
 // Sending implements RequestRecorder.
@@ -116,7 +116,7 @@ func (t *Tally) Request(sample Sample) {
 	s := t.lock()
 	s.tallies[t.classOf(&sample)].Request(measured)
 	s.mu.Unlock()
-	t.explain("", &sample)
+	t.keepExample("", &sample)
 }
 
 // Active implements RequestRecorder. d is the duration of an iteration without its pauses.
@@ -161,7 +161,7 @@ func (t *Tally) Drain(into *stats.Tally) (position uint64, ok bool) {
 		}
 		s.mu.Lock()
 		for c := range classes {
-			ok = c.move(&s.tallies[c], into) && ok
+			ok = c.moveTally(&s.tallies[c], into) && ok
 		}
 		s.mu.Unlock()
 	}

@@ -34,8 +34,9 @@ func (t *Tally) classOf(s *Sample) class {
 	return measuredFully
 }
 
-// move adds from, a tally of requests of class c, to into, and empties from. It returns false if the sum does not fit.
-func (c class) move(from, into *stats.Tally) bool {
+// moveTally adds from, a tally of requests of class c, to into, and empties from. It returns false if the sum does not
+// fit.
+func (c class) moveTally(from, into *stats.Tally) bool {
 	switch {
 	case from.IsZero() && len(from.Failures) == 0:
 		return true

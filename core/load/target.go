@@ -182,8 +182,8 @@ func (t Target) Validate() error {
 	if len(t.Provide) > MaxProvides {
 		return invalid("provide", len(t.Provide), "at most 64")
 	}
-	// standIn fills placeholders with a dummy value, so that the text around them can be validated.
-	for i, p := range standIn().provides(t.Provide) {
+	// dummyFiller fills placeholders with a dummy value, so that the text around them can be validated.
+	for i, p := range dummyFiller().provides(t.Provide) {
 		if err := p.validate(); err != nil {
 			return err
 		}

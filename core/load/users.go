@@ -24,9 +24,9 @@ func WithUsers(stages ...Stage) Plan {
 }
 
 // Users returns the highest number of simultaneous users in this closed plan, or in this part of a split plan.
-func (p Plan) Users() uint64 { return p.part(p.highest()) }
+func (p Plan) Users() uint64 { return p.countInPart(p.peakRate()) }
 
-func (p Plan) highest() (rate uint64) {
+func (p Plan) peakRate() (rate uint64) {
 	for _, s := range p.Stages {
 		rate = max(rate, s.From, s.To)
 	}
@@ -84,7 +84,7 @@ func (p Plan) validateUsers() error {
 			return invalid(fmt.Sprintf("users[%d]", i), users, "at most 100000")
 		}
 	}
-	if p.highest() == 0 {
+	if p.peakRate() == 0 {
 		return invalid("users", 0, "at least 1")
 	}
 	return p.validateTimes("users")
@@ -164,7 +164,7 @@ func (c *Crowd) schedule(user uint32, from core.Instant) {
 	if c.plan.Iterations > 0 && c.done[user] == c.plan.Iterations {
 		return
 	}
-	if at, ok := c.plan.userFrom(c.plan.position(uint64(user)), from.Sub(c.start)); ok {
+	if at, ok := c.plan.userFrom(c.plan.indexInWhole(uint64(user)), from.Sub(c.start)); ok {
 		c.waiting = append(c.waiting, Turn{user, c.start.Add(at), c.number(user)})
 		heap.Fix(&c.waiting, len(c.waiting)-1) // unlike Push and Pop, it does not allocate
 	}

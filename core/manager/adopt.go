@@ -20,10 +20,10 @@ func (m *Manager) adopt(_ core.Address, in *protocol.Adopt, r rpc.Responder) {
 		case !m.standing.registered():
 			// An unregistered manager has no incarnation to number its results with, and would drop the job when its
 			// term begins.
-			r.Fail(m.notSynced())
+			r.Fail(m.errNotSynced())
 			return
 		case j != nil && in.Token < j.token:
-			r.Fail(m.stale(j, in.Token))
+			r.Fail(m.refuseStaleToken(j, in.Token))
 			return
 		}
 		if err := m.checkReceiver(in.GateBoot, in.Manager); err != nil {
@@ -89,7 +89,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 	}
 	m.setTiming(j, in.Clock, in.WarmUp)
 	j.owner.Store(in.Owner)
-	m.obeyStops(j)
+	m.endIfCancelled(j)
 	if in.Ended {
 		m.end(j) // end the job first, so that its attempts are not resumed below
 	}
@@ -111,7 +111,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		}
 		s.givenUp.Store(given.GivenUp)
 		j.shares = append(j.shares, s)
-		m.change(s, given.Workflow.Plan.Changes)
+		m.applyPlanChanges(s, given.Workflow.Plan.Changes)
 		for i, shard := range given.Split.Shards {
 			if s.opened {
 				s.attempts = append(s.attempts, m.adoptAttempt(s, shard, given.Attempts[i]))

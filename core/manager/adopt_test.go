@@ -16,10 +16,10 @@ import (
 // adoption returns the request by which a gate hands a running job to a new manager, which adopts it. The job has two
 // shards. The worker of one shard was lost, so that shard has a later attempt.
 //
-// The tests use stage, a manager with a scripted gate and worker. With stage.late, the worker has not registered when
-// the script begins; stage.adopt lists the jobs that the manager must wait for. stage.running is the worker's response
-// to run requests. With stage.next, the gate allows a successor for a closed attempt, and stage.left is the time that
-// is left of the plan. runs, stops, extends and closes collect the manager's requests.
+// The tests use stage, a manager with a scripted gate and worker. With stage.noWorker, the worker has not registered
+// when the script begins; stage.adopt lists the jobs that the manager must wait for. stage.running is the worker's
+// response to run requests. With stage.next, the gate allows a successor for a closed attempt, and stage.left is the
+// time that is left of the plan. runs, stops, extends and closes collect the manager's requests.
 func (s *stage) adoption() *protocol.Adopt {
 	split, attempts := protocol.Split{}, []protocol.AdoptedAttempt{}
 	for i := range uint32(2) {
@@ -50,25 +50,25 @@ func (s *stage) adoptNow(in *protocol.Adopt) {
 func TestNoSuccessorStartsBeforeAllJobsAreAdopted(t *testing.T) {
 	// Rest says that a successor may run the rest of the plan.
 	cutOff := protocol.Running{Ended: true, State: protocol.EndCutOff, Rest: true}
-	set := stage{late: true, adopt: []string{"j", "k"}, running: cutOff, next: true, left: time.Minute}
-	playAll(t, set, func(r *check.Run, s *stage) {
+	set := stage{noWorker: true, adopt: []string{"j", "k"}, running: cutOff, next: true, left: time.Minute}
+	runScript(t, set, func(r *check.Run, s *stage) {
 		s.adoptNow(s.adoption())
 		s.register(1)
-		s.env.Go("heartbeats", s.beat)
+		s.env.Go("heartbeats", s.sendHeartbeats)
 		s.sleep(2 * time.Second)
-		require.Len(r, s.closes, 2)
-		require.Empty(r, s.nexts)
+		require.Len(r, s.closeRequests, 2)
+		require.Empty(r, s.nextRequests)
 		last := s.adoption()
 		last.Job, last.Shares = "k", nil
 		s.adoptNow(last)
 		s.sleep(time.Second)
-		require.NotEmpty(r, s.nexts)
+		require.NotEmpty(r, s.nextRequests)
 	})
 }
 
 // A worker that has received a stop request for a job would refuse that job's later workflows.
 func TestAWorkerIsNotAskedToStopAnAdoptedJobThatHasNoSharesYet(t *testing.T) {
-	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		waiting := s.adoption()
 		waiting.Shares = nil
 		s.adoptNow(waiting)
@@ -84,14 +84,14 @@ func TestAWorkerIsNotAskedToStopAnAdoptedJobThatHasNoSharesYet(t *testing.T) {
 
 // A job whose shares do not fit in one message is adopted in parts.
 func TestAnAdoptionInPartsIsCompleteAfterItsLastPart(t *testing.T) {
-	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		first, last := s.adoption(), s.adoption()
 		first.More, last.Shares[0].Workflow.Name = true, "later"
 		later := streamOf("j")
 		later.Workflow = "later"
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 5,
 			Streams: []stats.Stream{streamOf("j"), later}})
-		s.env.Go("heartbeats", s.beat)
+		s.env.Go("heartbeats", s.sendHeartbeats)
 		s.adoptNow(first)
 		_, err := s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy, "the cores that seem free may be in use")
@@ -109,11 +109,11 @@ func TestAnAdoptionInPartsIsCompleteAfterItsLastPart(t *testing.T) {
 }
 
 func TestTheDeadlineOfALaterPartReachesEarlierWorkers(t *testing.T) {
-	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		first, last := s.adoption(), s.adoption()
 		first.More, last.Deadline = true, time.Hour
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 5, Streams: []stats.Stream{streamOf("j")}})
-		s.env.Go("heartbeats", s.beat)
+		s.env.Go("heartbeats", s.sendHeartbeats)
 		s.adoptNow(first)
 		s.sleep(time.Second)
 		s.adoptNow(last)
@@ -124,7 +124,7 @@ func TestTheDeadlineOfALaterPartReachesEarlierWorkers(t *testing.T) {
 }
 
 func TestARestartedManagerTakesOverWhatRuns(t *testing.T) {
-	playAll(t, stage{late: true, adopt: []string{"j", "k"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j", "k"}}, func(r *check.Run, s *stage) {
 		first := check.Draw(r, "the worker is first", true, false)
 		hello := protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 3,
 			Streams: []stats.Stream{streamOf("j"), streamOf("k"), streamOf("gone")}}
@@ -142,7 +142,7 @@ func TestARestartedManagerTakesOverWhatRuns(t *testing.T) {
 			require.Empty(r, s.runs)
 			s.hello(hello)
 		}
-		s.env.Go("heartbeats", s.beat)
+		s.env.Go("heartbeats", s.sendHeartbeats)
 		s.sleep(time.Second)
 		require.Empty(r, s.stops, "no job is stopped while an adoption is outstanding")
 		_, err = call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "k", Token: 5})
@@ -163,25 +163,25 @@ func TestARestartedManagerTakesOverWhatRuns(t *testing.T) {
 		_, err = s.dispatch("l", 1, 5)
 		require.NoError(r, err)
 		s.sleep(20 * time.Second)
-		require.Empty(r, s.closed)
+		require.Empty(r, s.closeTimes)
 	})
 }
 
 func TestAWorkerThatDoesNotComeBackToARestartedManagerIsLost(t *testing.T) {
-	set := stage{late: true, adopt: []string{"j"}, next: true, left: time.Minute}
-	playAll(t, set, func(r *check.Run, s *stage) {
+	set := stage{noWorker: true, adopt: []string{"j"}, next: true, left: time.Minute}
+	runScript(t, set, func(r *check.Run, s *stage) {
 		adopted := s.adoption()
 		adopted.Shares[0].Attempts[0].Final = true
 		adopted.Shares[0].Attempts[1].Closed = check.Draw(r, "it was closed before", true, false)
 		adopted.Shares[0].Attempts[1].Next, adopted.Shares[0].Attempts[1].Left = true, time.Minute
 		s.adoptNow(adopted)
-		s.second(2) // registers a second worker, with two cores
+		s.addSecondWorker(2) // registers a second worker, with two cores
 		s.sleep(14 * time.Second)
-		require.Empty(r, s.nexts)
+		require.Empty(r, s.nextRequests)
 		s.sleep(4 * time.Second)
-		require.Len(r, s.nexts, 1)
-		waited := s.nextAt[0].Sub(0)
-		require.GreaterOrEqual(r, waited, certain-100*time.Millisecond, "until the worker has surely stopped")
+		require.Len(r, s.nextRequests, 1)
+		waited := s.nextRequestAt[0].Sub(0)
+		require.GreaterOrEqual(r, waited, surelyStoppedAfter-100*time.Millisecond, "until the worker has surely stopped")
 		s.running = protocol.Running{Ended: true, State: protocol.EndCompleted}
 		s.sleep(time.Second)
 		require.Equal(r, uint32(3), s.runs[len(s.runs)-1].Stream.Attempt)
@@ -193,7 +193,7 @@ func TestANewManagerAsksHowAnAttemptEnded(t *testing.T) {
 	failed := protocol.Running{
 		Ended: true, State: protocol.EndFailed, Error: "no such host", Provided: []load.Value{{Name: "id", Value: "7"}},
 	}
-	playAll(t, stage{late: true, adopt: []string{"j"}, running: failed}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j"}, running: failed}, func(r *check.Run, s *stage) {
 		adopted := s.adoption()
 		for i := range adopted.Shares[0].Attempts {
 			adopted.Shares[0].Attempts[i].Final = true
@@ -203,22 +203,22 @@ func TestANewManagerAsksHowAnAttemptEnded(t *testing.T) {
 		require.Empty(r, s.results)
 		s.register(1)
 		s.sleep(time.Second)
-		require.Equal(r, protocol.EndFailed, s.last().State)
-		require.Equal(r, "no such host", s.last().Error)
-		require.Equal(r, failed.Provided, s.last().Provided)
+		require.Equal(r, protocol.EndFailed, s.lastResult().State)
+		require.Equal(r, "no such host", s.lastResult().Error)
+		require.Equal(r, failed.Provided, s.lastResult().Provided)
 		require.Zero(r, s.runs[0].Deadline, "a worker that has forgotten it must not run it again")
 	})
 }
 
 func TestAnAdoptedJobThatHadEndedGetsItsResult(t *testing.T) {
-	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		adopted := s.adoption()
 		adopted.Shares[0].Attempts[0].Final = true
 		adopted.Shares[0].Attempts[1].Closed = true
 		s.adoptNow(adopted)
-		s.sleep(certain) // by now, its worker has certainly stopped
-		require.Equal(r, protocol.EndStopped, s.last().State)
-		require.Contains(r, s.last().Error, "worker w lost")
+		s.sleep(surelyStoppedAfter) // by now, its worker has certainly stopped
+		require.Equal(r, protocol.EndStopped, s.lastResult().State)
+		require.Contains(r, s.lastResult().Error, "worker w lost")
 		adopted.Job = "broken"
 		adopted.Shares[0].Attempts = adopted.Shares[0].Attempts[:1]
 		_, err := call[protocol.Taken](s, protocol.MethodAdopt, adopted)

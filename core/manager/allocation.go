@@ -21,7 +21,7 @@ func (m *Manager) place(j *job, w *protocol.WorkflowSpec, edition uint32) []prot
 		return m.members.allocate(w.Cores, edition, func(x *member) uint32 { return x.free() + yielded(j, x) })
 	}
 	var best *member
-	for a := range j.all() {
+	for a := range j.allAttempts() {
 		x := m.workerOf(a)
 		if a.holdsCores && x != nil && x.canRun(edition) && (best == nil || x.hasMoreRoom(best)) {
 			best = x
@@ -40,7 +40,7 @@ func (a *attempt) yields() bool {
 
 // yielded returns how many cores on a worker the other workflows of a job can give up.
 func yielded(j *job, x *member) (cores uint32) {
-	for a := range j.all() {
+	for a := range j.allAttempts() {
 		if a.yields() && a.assignedTo(x) {
 			cores += a.shard.Cores
 		}
@@ -48,12 +48,12 @@ func yielded(j *job, x *member) (cores uint32) {
 	return cores
 }
 
-// yield frees cores for new shards of a job: other attempts of that job give up their own cores, and share cores from
-// now on.
-func (m *Manager) yield(j *job, shards []protocol.Shard) {
+// freeCoresFor frees cores for new shards of a job: other attempts of that job give up their own cores, and share cores
+// from now on.
+func (m *Manager) freeCoresFor(j *job, shards []protocol.Shard) {
 	for _, shard := range shards {
 		x := m.members.find(shard.Worker)
-		for a := range j.all() {
+		for a := range j.allAttempts() {
 			if x.free() < shard.Cores && a.yields() && a.assignedTo(x) {
 				m.release(a)
 				m.hold(a, 0)
@@ -65,7 +65,7 @@ func (m *Manager) yield(j *job, shards []protocol.Shard) {
 // inherit gives a worker's free cores to the job's attempts on it that only share cores. Otherwise another job would
 // get the cores on which these attempts run.
 func (m *Manager) inherit(j *job, x *member) {
-	for a := range j.all() {
+	for a := range j.allAttempts() {
 		if a.holdsCores && a.shard.Cores == 0 && a.assignedTo(x) && x.free() > 0 {
 			m.release(a)
 			m.hold(a, 1)
@@ -89,7 +89,7 @@ func (m *Manager) inheritAdopted() {
 
 // hasCoresBeside reports whether a job has cores of its own on the worker that runs the given attempt.
 func (j *job) hasCoresBeside(a *attempt) bool {
-	for other := range j.all() {
+	for other := range j.allAttempts() {
 		if other.holdsCores && other.shard.Cores > 0 && other.shard.Worker == a.shard.Worker {
 			return true
 		}

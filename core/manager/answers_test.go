@@ -21,10 +21,10 @@ import (
 
 // managerState is a state in which a manager gets requests.
 type managerState struct {
-	name  string
-	never bool           // the manager has never led, so it knows neither workers nor jobs
-	set   func() stage   // returns the settings of the scripted gate and worker
-	enter func(s *stage) // brings the manager into the state; may be nil
+	name     string
+	neverLed bool           // the manager has never led, so it knows neither workers nor jobs
+	set      func() stage   // returns the settings of the scripted gate and worker
+	enter    func(s *stage) // brings the manager into the state; may be nil
 }
 
 // inTerm returns the gate's response to a manager that leads.
@@ -33,21 +33,21 @@ func inTerm(term uint64) *protocol.GateHello {
 }
 
 // firstLeader returns the settings under which the manager leads in term 1.
-func firstLeader() stage { return stage{leads: inTerm(1)} }
+func firstLeader() stage { return stage{gateHello: inTerm(1)} }
 
 // registerAgain makes the manager register again. The gate responds with leads, or not at all if leads is nil.
 func (s *stage) registerAgain(leads *protocol.GateHello) {
-	s.leads, s.unanswered, s.replaced = leads, leads == nil, true
+	s.gateHello, s.ignoresHello, s.managerReplaced = leads, leads == nil, true
 	s.sleep(1500 * time.Millisecond)
-	s.replaced = false
+	s.managerReplaced = false
 	s.sleep(time.Second)
 }
 
 var managerStates = []managerState{
 	{name: "leads", set: firstLeader},
-	{name: "not registered", never: true, set: func() stage { return stage{late: true, gateSilent: true} }},
-	{name: "stands by", never: true, set: func() stage {
-		return stage{late: true, leads: &protocol.GateHello{GateBoot: 3, Standby: true}}
+	{name: "not registered", neverLed: true, set: func() stage { return stage{noWorker: true, gateSilent: true} }},
+	{name: "stands by", neverLed: true, set: func() stage {
+		return stage{noWorker: true, gateHello: &protocol.GateHello{GateBoot: 3, Standby: true}}
 	}},
 	{name: "led before", set: firstLeader, enter: func(s *stage) {
 		s.registerAgain(&protocol.GateHello{GateBoot: 3, Standby: true})
@@ -60,7 +60,7 @@ var managerStates = []managerState{
 	{name: "registers again", set: firstLeader, enter: func(s *stage) { s.registerAgain(nil) }},
 	{name: "lost its gate", set: firstLeader, enter: func(s *stage) {
 		s.gateSilent = true
-		s.sleep(s.program.config.gateTimeout() + 2*time.Second)
+		s.sleep(s.underTest.config.gateTimeout() + 2*time.Second)
 	}},
 	{name: "is leaving", set: firstLeader, enter: func(s *stage) {
 		s.manager.Stop()
@@ -262,7 +262,7 @@ func (state *managerState) answerTo(t *testing.T, request managerRequest, job, w
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
 		s := state.set()
 		s.play(r, func(s *stage) {
-			if !state.never {
+			if !state.neverLed {
 				s.start("j", 1)
 			}
 			if state.enter != nil {
@@ -277,12 +277,12 @@ func (state *managerState) answerTo(t *testing.T, request managerRequest, job, w
 
 // answerTo makes a request, and describes the response. After a refusal, the manager holds the same cores as before.
 func (s *stage) answerTo(method string, request wire.Message) string {
-	before := s.program.taken()
+	before := s.underTest.describeAllocations()
 	_, err := call[protocol.Taken](s, method, request) // Taken is an empty response, so the content is ignored.
 	var refusal *rpc.RemoteError
 	switch {
 	case errors.As(err, &refusal):
-		require.Equal(s.run, before, s.program.taken(), "%s was refused", method)
+		require.Equal(s.run, before, s.underTest.describeAllocations(), "%s was refused", method)
 		return refusal.Code.Error()
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, core.ErrElapsed):
 		return "-"
@@ -291,15 +291,15 @@ func (s *stage) answerTo(method string, request wire.Message) string {
 	return "ok"
 }
 
-// taken describes what a manager has allocated, and for what.
-func (m *Manager) taken() string {
+// describeAllocations describes what a manager has allocated, and for what.
+func (m *Manager) describeAllocations() string {
 	var text strings.Builder
 	for _, x := range m.members {
 		fmt.Fprintf(&text, "%s holds %d of %d; ", x.name, x.held, x.cores)
 	}
 	for _, j := range m.jobs {
 		fmt.Fprintf(&text, "%s until %v has", j.id, j.endsAt())
-		for a := range j.all() {
+		for a := range j.allAttempts() {
 			fmt.Fprintf(&text, " %d cores for %v, %v;", a.shard.Cores, a.stream, a.holdsCores)
 		}
 	}

@@ -111,27 +111,27 @@ func (r reported) after(final bool) reported {
 
 // attempt is one run of a shard, which is one worker's part of a workflow. The manager's task owns it.
 type attempt struct {
-	share      *share
-	stream     stats.Stream
-	shard      protocol.Shard
-	origin     origin
-	state      attemptState
-	rules      *attemptRules // checks the attempt's invariants in simulated runs; nil in production
-	over       atomic.Bool   // !state.mayRun(), for the task that calls its worker
-	cores      atomic.Uint32 // shard.Cores, for the same task; it changes if another workflow takes or frees a core
-	beganAt    core.Instant  // latest time at which the gate can have begun the shard's plan
-	ahead      uint64        // in a successor: how many arrivals earlier attempts may have sent beyond the plan
-	holdsCores bool          // its cores are not freed yet; also true if it only shares cores
-	end        protocol.EndState
-	reason     string        // why it ended
-	stoppedAt  core.Instant  // by this time its worker has certainly stopped
-	counted    *stats.Counts // the attempt's total counts, if known before the gate closes it; else nil
-	provided   []load.Value  // the values that it has extracted from responses, for later workflows
-	successor  *successor    // set in stateAwaitingSuccessor
+	share           *share
+	stream          stats.Stream
+	shard           protocol.Shard
+	origin          origin
+	state           attemptState
+	rules           *attemptRules // checks the attempt's invariants in simulated runs; nil in production
+	over            atomic.Bool   // !state.mayRun(), for the task that calls its worker
+	cores           atomic.Uint32 // shard.Cores, for the same task; it changes if another workflow takes or frees a core
+	beganAt         core.Instant  // latest time at which the gate can have begun the shard's plan
+	ahead           uint64        // in a successor: how many arrivals earlier attempts may have sent beyond the plan
+	holdsCores      bool          // its cores are not freed yet; also true if it only shares cores
+	end             protocol.EndState
+	reason          string        // why it ended
+	stoppedAt       core.Instant  // by this time its worker has certainly stopped
+	counted         *stats.Counts // the attempt's total counts, if known before the gate closes it; else nil
+	extractedValues []load.Value  // the values that it has extracted from responses, for later workflows
+	successor       *successor    // set in stateAwaitingSuccessor
 
-	reported reported
-	through  int64 // the newest window of the entries that were reported
-	applied  bool  // the gate has all its entries, or wants no more; that may be known in any state
+	reported     reported
+	newestWindow int64 // the newest window of the entries that were reported
+	applied      bool  // the gate has all its entries, or wants no more; that may be known in any state
 }
 
 // assignedTo reports whether the attempt is assigned to worker x in its current incarnation.

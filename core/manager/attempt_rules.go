@@ -141,7 +141,7 @@ func (r *attemptRules) check() {
 	}
 	if has := r.calls.Attempt(a.stream); has.Has(duty.Accepted) && !j.ended() && a.origin != adoptedEnded {
 		deadline := core.Instant(has.Value(duty.HasDeadline))
-		if deadline.Add(rounding) < j.endsAt() && !r.Runs("extend/"+j.id+"/"+x.name) {
+		if deadline.Add(deadlineTolerance) < j.endsAt() && !r.Runs("extend/"+j.id+"/"+x.name) {
 			r.Fail("a worker is sent the newest deadline",
 				"%v has the deadline %v, expected %v or a task that extends it", a, deadline, j.endsAt())
 		}

@@ -13,8 +13,9 @@ func (s *share) planChanges() []load.Change {
 	return nil
 }
 
-// change stores the changes of a share's plan and sends them to the share's workers, unless they are known already.
-func (m *Manager) change(s *share, changes []load.Change) {
+// applyPlanChanges stores the changes of a share's plan and sends them to the share's workers, unless they are known
+// already.
+func (m *Manager) applyPlanChanges(s *share, changes []load.Change) {
 	if len(changes) <= len(s.planChanges()) {
 		return
 	}

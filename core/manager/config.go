@@ -138,15 +138,15 @@ func (c Config) relayBytes() int { return cmp.Or(c.RelayBytes, defaultRelayBytes
 // silence is how long a worker may run load without an acknowledged heartbeat.
 func (c *Config) silence() time.Duration { return c.Dead + c.Grace }
 
-// certainStop returns the time, from the last acknowledged heartbeat, after which a worker has certainly stopped. It
-// assumes that the worker runs without a response for at most the duration silence, and that its clock drifts by less
-// than Margin.
-func (c *Config) certainStop(silence time.Duration) time.Duration {
+// certainStopDelay returns the time, from the last acknowledged heartbeat, after which a worker has certainly stopped.
+// It assumes that the worker runs without a response for at most the duration silence, and that its clock drifts by
+// less than Margin.
+func (c *Config) certainStopDelay(silence time.Duration) time.Duration {
 	return silence + silence*time.Duration(c.Margin)/100
 }
 
 // giveUp returns the time after the last acknowledged heartbeat at which a worker's attempts are given up.
-func (c *Config) giveUp() time.Duration { return c.certainStop(c.silence()) }
+func (c *Config) giveUp() time.Duration { return c.certainStopDelay(c.silence()) }
 
 // suspected returns Suspected or, if that is 0, defaultSuspected. If the heartbeat interval is longer than the
 // default, it uses three intervals instead. The derived value is at most Dead.
@@ -169,10 +169,10 @@ func (c Config) answersWithoutGate() time.Duration {
 	return max(c.gateTimeout()-c.silence(), 3*c.Heartbeat)
 }
 
-// followedWithoutGate returns for how long after the gate's last response the next leading manager must assume that
+// servesWorkersFor returns for how long after the gate's last response the next leading manager must assume that
 // this manager still responds to workers. Workers that know no other manager get responses until the gate is certainly
 // lost, and then stop. Beyond the gate timeout, that takes a failed call, a backoff, a second call and a heartbeat.
-func (c Config) followedWithoutGate() time.Duration {
+func (c Config) servesWorkersFor() time.Duration {
 	stopped := c.gateTimeout() + 3*max(c.RetryMost, c.Heartbeat) + c.Heartbeat
 	return max(c.answersWithoutGate(), stopped-c.silence())
 }

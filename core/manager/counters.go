@@ -8,21 +8,21 @@ import (
 
 // counters count what a manager refused, dropped, gave up or found inconsistent.
 type counters struct {
-	reportsDropped    atomic.Uint64
-	relaysUnsent      atomic.Uint64
-	marksUnsent       atomic.Uint64
-	callsFailed       atomic.Uint64
-	dispatchesRefused atomic.Uint64
-	unsyncedRefused   atomic.Uint64
-	displacedRefused  atomic.Uint64
-	staleRefused      atomic.Uint64
-	stopsDropped      atomic.Uint64
-	strangersStopped  atomic.Uint64
-	attemptsLost      atomic.Uint64
-	attemptsNext      atomic.Uint64
-	nextRefused       atomic.Uint64
-	endsUnknown       atomic.Uint64
-	runsRefused       atomic.Uint64
+	reportsDropped     atomic.Uint64
+	relaysUnsent       atomic.Uint64
+	marksUnsent        atomic.Uint64
+	callsFailed        atomic.Uint64
+	dispatchesRefused  atomic.Uint64
+	unsyncedRefused    atomic.Uint64
+	displacedRefused   atomic.Uint64
+	staleRefused       atomic.Uint64
+	stopsDropped       atomic.Uint64
+	unknownJobsStopped atomic.Uint64
+	attemptsLost       atomic.Uint64
+	attemptsNext       atomic.Uint64
+	nextRefused        atomic.Uint64
+	endsUnknown        atomic.Uint64
+	runsRefused        atomic.Uint64
 }
 
 // Counters returns the manager's counters, for monitoring. Any task may call it.
@@ -46,7 +46,7 @@ func (m *Manager) Counters() []role.Counter {
 		// Cancellations dropped because too many waited to be stored.
 		{Name: "stops_dropped", Count: &c.stopsDropped},
 		// Workers that were told to stop the load of an unknown job.
-		{Name: "strangers_stopped", Count: &c.strangersStopped},
+		{Name: "strangers_stopped", Count: &c.unknownJobsStopped},
 		{Name: "attempts_lost", Count: &c.attemptsLost}, // attempts whose worker was lost
 		{Name: "attempts_next", Count: &c.attemptsNext}, // attempts that another worker has taken over
 		// Successor attempts that the gate has refused.

@@ -79,7 +79,7 @@ func TestAWorkersHealthFollowsFromTheTimeSinceItsHeartbeat(t *testing.T) {
 		got, giveUp := c.healthAt(s.silence)
 		require.Equal(t, s.want, got, "%v", s.silence)
 		require.Equal(t, s.giveUp, giveUp, "%v", s.silence)
-		require.Equal(t, s.until, c.untilWorse(s.silence), "%v", s.silence)
+		require.Equal(t, s.until, c.untilHealthDrops(s.silence), "%v", s.silence)
 	}
 }
 
@@ -88,9 +88,9 @@ func TestAWorkersHealthFollowsFromTheTimeSinceItsHeartbeat(t *testing.T) {
 func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
 	// running and final return attempts whose newest entry is for the window through. A final attempt has sent its last
 	// entry. Each case is named after the attempts that it has.
-	running := func(through int64) *attempt { return &attempt{reported: someEntries, through: through} }
+	running := func(through int64) *attempt { return &attempt{reported: someEntries, newestWindow: through} }
 	final := func(through int64) *attempt {
-		return &attempt{reported: lastEntry, through: through, state: stateFinished}
+		return &attempt{reported: lastEntry, newestWindow: through, state: stateFinished}
 	}
 	for _, c := range []struct {
 		name     string
@@ -106,13 +106,13 @@ func TestAHintIsOfWhatEveryAttemptHasReported(t *testing.T) {
 		{"all said all", []*attempt{final(5), final(7)}, 7, true},
 		{"a lost one is not waited for", []*attempt{running(5), {state: stateEnded}}, 4, true},
 		{"nor is one that was lost after it had reported",
-			[]*attempt{running(5), {state: stateEnded, reported: someEntries, through: 1}},
+			[]*attempt{running(5), {state: stateEnded, reported: someEntries, newestWindow: 1}},
 			4, true},
 		{"one that ended, with its last entry on the way, is", []*attempt{running(5),
-			{state: stateFinished, reported: someEntries, through: 2}}, 1, true},
+			{state: stateFinished, reported: someEntries, newestWindow: 2}}, 1, true},
 		{"also when nothing of it came yet", []*attempt{running(5), {state: stateFinished}}, 0, false},
 		{"nor one that waits for another to run the rest",
-			[]*attempt{running(5), {state: stateAwaitingSuccessor, reported: someEntries, through: 1}}, 4, true},
+			[]*attempt{running(5), {state: stateAwaitingSuccessor, reported: someEntries, newestWindow: 1}}, 4, true},
 		{"only lost ones", []*attempt{{state: stateEnded}}, 0, false},
 	} {
 		j := &job{shares: []*share{{attempts: c.attempts}}}
@@ -168,9 +168,9 @@ func TestASharesResultFollowsFromItsAttempts(t *testing.T) {
 		for i, end := range c.ends {
 			s.attempts = append(s.attempts, &attempt{
 				end: end, reason: "reason " + string(rune('a'+i)),
-				shard:    protocol.Shard{Worker: string(rune('a' + i))},
-				provided: []load.Value{{Name: "n", Value: string(rune('a' + i))}},
-				stream:   stats.Stream{Shard: uint32(i), Attempt: 1},
+				shard:           protocol.Shard{Worker: string(rune('a' + i))},
+				extractedValues: []load.Value{{Name: "n", Value: string(rune('a' + i))}},
+				stream:          stats.Stream{Shard: uint32(i), Attempt: 1},
 			})
 		}
 		got := s.describe("dc")

@@ -39,7 +39,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	case in.Owner == nil: // the gate's release is too old: all supported releases set Owner
 		return nil, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the gate"))
 	case j != nil && in.Token < j.token:
-		return nil, m.stale(j, in.Token)
+		return nil, m.refuseStaleToken(j, in.Token)
 	case j != nil && j.cancelled, m.stops.orders.Load().Stops(in.Job, in.Owner):
 		return &protocol.Split{Cancelled: true}, nil
 	case j != nil && j.ended():
@@ -86,7 +86,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	}
 	j.owner.Store(in.Owner)
 	m.setTiming(j, in.Clock, in.WarmUp)
-	m.yield(j, shards)
+	m.freeCoresFor(j, shards)
 	s := &share{
 		job: j, workflow: in.Workflow, split: protocol.Split{Shards: shards, Silence: m.config.silence()},
 	}
@@ -129,7 +129,7 @@ func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 		}
 		// A job is partial while the gate is still sending the shares that an earlier manager had.
 		if j.share(in.Workflow) == nil && j.partial {
-			j.keepOpen(in)
+			j.storeOpenRequest(in)
 		}
 		m.openShare(j, in)
 		r.Reply(&protocol.Taken{})
@@ -140,7 +140,7 @@ func (m *Manager) open(_ core.Address, in *protocol.Open, r rpc.Responder) {
 func (m *Manager) openShare(j *job, in *protocol.Open) {
 	s := j.share(in.Workflow)
 	if s != nil {
-		m.change(s, in.Changes)
+		m.applyPlanChanges(s, in.Changes)
 	}
 	if s != nil && in.GivenUp {
 		m.stopShare(s)

@@ -17,7 +17,7 @@ import (
 // play and playExact (which delays no task) run a script on a stage: a manager, and a peer that acts as its gate and as
 // its worker "w". An Edition is a version of the job format.
 func TestAWorkerThatHasJustCrashedGetsNoJob(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			endpoint, err := s.env.Listen("tcp", "p:2")
 			require.NoError(r, err)
@@ -49,7 +49,7 @@ func TestNodesFromBeforeTheLastReleaseAreRefused(t *testing.T) {
 		dispatch := dispatchOf("j", 1, 5)
 		dispatch.Owner = nil
 		require.ErrorContains(r, s.send(protocol.MethodDispatch, dispatch), protocol.Unsupported("the gate").Error())
-		all, free := s.program.Cores()
+		all, free := s.underTest.Cores()
 		require.Equal(r, []uint32{2, 2}, []uint32{all, free})
 	})
 }

@@ -96,5 +96,5 @@ func (m *Manager) stoppedBy(a *attempt) core.Instant {
 		return m.bootAt
 	}
 	// silence is how long a worker may run the share's load without an acknowledged heartbeat.
-	return answered.Add(m.config.certainStop(a.share.silence(m.config)))
+	return answered.Add(m.config.certainStopDelay(a.share.silence(m.config)))
 }

@@ -36,7 +36,7 @@ func (m *Manager) extendJob(j *job, left time.Duration) {
 
 // running returns the workers that run attempts of a job.
 func (m *Manager) running(j *job) (workers []*member) {
-	for a := range j.all() {
+	for a := range j.allAttempts() {
 		if x := m.workerOf(a); a.state.runs() && x != nil && !slices.Contains(workers, x) {
 			workers = append(workers, x)
 		}

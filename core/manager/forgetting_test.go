@@ -21,11 +21,11 @@ import (
 // to stop it, also if it ignores the first two requests.
 func TestAWorkerIsStoppedHoweverSoonItsJobIsForgotten(t *testing.T) {
 	soon := func(c *Config) { c.Retention = minRetention }
-	playAll(t, stage{deaf: 2, configure: soon, late: true}, func(r *check.Run, s *stage) {
+	runScript(t, stage{stopsToIgnore: 2, configure: soon, noWorker: true}, func(r *check.Run, s *stage) {
 		_, err := call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
 		require.NoError(r, err)
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Streams: []stats.Stream{streamOf("j")}})
-		s.env.Go("heartbeats", s.beat)
+		s.env.Go("heartbeats", s.sendHeartbeats)
 		s.sleep(30 * time.Second)
 		require.Len(r, s.stops, 3, "the stop request is repeated until the worker responds")
 	})
@@ -34,7 +34,7 @@ func TestAWorkerIsStoppedHoweverSoonItsJobIsForgotten(t *testing.T) {
 // A paused worker may need more time to end its load than the manager normally remembers an ended job.
 func TestAJobKeepsItsCoresUntilItsLoadHasEnded(t *testing.T) {
 	soon := func(c *Config) { c.Retention = minRetention }
-	playAll(t, stage{configure: soon}, func(r *check.Run, s *stage) {
+	runScript(t, stage{configure: soon}, func(r *check.Run, s *stage) {
 		s.start("j", 2)
 		_, err := call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
 		require.NoError(r, err)
@@ -42,7 +42,7 @@ func TestAJobKeepsItsCoresUntilItsLoadHasEnded(t *testing.T) {
 		_, err = s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy)
 		if check.Draw(r, "the worker is lost", true, false) {
-			s.alive = false
+			s.workerAlive = false
 			s.sleep(20 * time.Second)
 			s.register(1)
 		} else {
@@ -56,7 +56,7 @@ func TestAJobKeepsItsCoresUntilItsLoadHasEnded(t *testing.T) {
 // A worker gives up reporting how its load ended if it gets no response within its retention period. So the manager has
 // to ask, by repeating its run request.
 func TestAWorkerIsAskedHowItsLoadEnded(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 2)
 		s.sleep(time.Second)
 		_, err := call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
@@ -71,8 +71,8 @@ func TestAWorkerIsAskedHowItsLoadEnded(t *testing.T) {
 		s.sleep(3 * time.Second)
 		_, err = s.dispatch("k", 2, 5)
 		require.NoError(r, err, "its cores are free")
-		require.Equal(r, protocol.EndStopped, s.last().State)
-		for _, closed := range s.closes {
+		require.Equal(r, protocol.EndStopped, s.lastResult().State)
+		for _, closed := range s.closeRequests {
 			require.False(r, closed.Stopped, "it is unknown how many requests the worker has sent")
 		}
 	})
@@ -80,7 +80,7 @@ func TestAWorkerIsAskedHowItsLoadEnded(t *testing.T) {
 
 // The gate opens streams before it reports that to the manager. A job that ends in between has no load to wait for.
 func TestAShareThatIsOpenedAfterTheEndIsClosed(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("j", 1, 5)
 		require.NoError(r, err)
 		overtakes := check.Draw(r, "the opening overtakes the end", false, true)
@@ -95,9 +95,9 @@ func TestAShareThatIsOpenedAfterTheEndIsClosed(t *testing.T) {
 		require.NoError(r, err)
 		s.sleep(time.Second)
 		require.Empty(r, s.runs)
-		require.Len(r, s.closed, 1)
-		require.True(r, s.closes[0].Stopped, "the attempt has sent no requests")
-		require.Equal(r, protocol.EndStopped, s.last().State)
+		require.Len(r, s.closeTimes, 1)
+		require.True(r, s.closeRequests[0].Stopped, "the attempt has sent no requests")
+		require.Equal(r, protocol.EndStopped, s.lastResult().State)
 	})
 }
 
@@ -112,13 +112,13 @@ func TestAWorkerThatRefusedAnAttemptSentNothing(t *testing.T) {
 		{rpc.Errorf(rpc.Invalid, "no engine"), true},
 		{rpc.Errorf(rpc.NotOwner, "token 5 is stale"), false}, // the worker may run the attempt for another gate
 	} {
-		playAll(t, stage{refuseRun: c.refusal}, func(r *check.Run, s *stage) {
+		runScript(t, stage{refuseRun: c.refusal}, func(r *check.Run, s *stage) {
 			s.start("j", 1)
 			s.sleep(time.Second)
-			require.Len(r, s.closes, 1)
-			require.Equal(r, c.isCertain, s.closes[0].Stopped)
-			require.Equal(r, c.isCertain, s.closes[0].MayRun == 0) // MayRun is how long the load may still run
-			require.Zero(r, s.closes[0].Counted)
+			require.Len(r, s.closeRequests, 1)
+			require.Equal(r, c.isCertain, s.closeRequests[0].Stopped)
+			require.Equal(r, c.isCertain, s.closeRequests[0].MayRun == 0) // MayRun is how long the load may still run
+			require.Zero(r, s.closeRequests[0].Counted)
 		})
 	}
 }
@@ -127,7 +127,7 @@ func TestAWorkerThatRefusedAnAttemptSentNothing(t *testing.T) {
 // ledger for a long time, the manager may forget that report, so the adoption also says that the job has ended.
 func TestAJobThatIsAdoptedAfterItsEndHasAResult(t *testing.T) {
 	ended := protocol.Running{Ended: true, State: protocol.EndStopped}
-	playAll(t, stage{late: true, adopt: []string{"j"}, running: ended}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j"}, running: ended}, func(r *check.Run, s *stage) {
 		early := check.Draw(r, "the worker registers first", true, false)
 		if early {
 			s.register(1)
@@ -144,7 +144,7 @@ func TestAJobThatIsAdoptedAfterItsEndHasAResult(t *testing.T) {
 		}
 		s.sleep(time.Second)
 		require.Len(r, s.results, 1)
-		require.Equal(r, protocol.EndStopped, s.last().State)
+		require.Equal(r, protocol.EndStopped, s.lastResult().State)
 		for _, run := range s.runs {
 			require.Zero(r, run.Deadline, "the worker reports how it ended, and sends nothing")
 		}
@@ -156,7 +156,7 @@ func TestAJobThatIsAdoptedAfterItsEndHasAResult(t *testing.T) {
 // While the gate's disk is full, it does not respond to the registration of a new manager. That manager must still
 // stop the load of a job that has ended.
 func TestAManagerWithoutAnAnswerOfTheGateStopsLoad(t *testing.T) {
-	playAll(t, stage{late: true, unanswered: true}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, ignoresHello: true}, func(r *check.Run, s *stage) {
 		hello := workerHello("w", 1, 2)
 		hello.Streams = []stats.Stream{streamOf("j"), streamOf("k")}
 		s.hello(hello)
@@ -171,10 +171,10 @@ func TestAManagerWithoutAnAnswerOfTheGateStopsLoad(t *testing.T) {
 
 // If the gate has forgotten its manager, the new registration may take some time.
 func TestAManagerThatRegistersAgainStopsLoad(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Second)
-		s.replaced, s.unanswered = true, true
+		s.managerReplaced, s.ignoresHello = true, true
 		s.sleep(3 * time.Second)
 		_, err := call[protocol.Taken](s, protocol.MethodJobEnd, &protocol.JobEnd{Job: "j", Token: 5})
 		require.ErrorIs(r, err, rpc.Busy, "the gate must repeat the request when the manager has registered")
@@ -203,7 +203,7 @@ func TestAJobThatEndsBeforeItsWorkerIsAskedFreesItsCores(t *testing.T) {
 			require.NoError(r, err)
 			s.sleep(5 * time.Second)
 			require.NotEmpty(r, s.results)
-			require.Equal(r, protocol.EndStopped, s.last().State)
+			require.Equal(r, protocol.EndStopped, s.lastResult().State)
 			_, err = s.dispatch("k", 2, 5)
 			require.NoError(r, err)
 		})

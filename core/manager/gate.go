@@ -21,7 +21,7 @@ type gateLink struct {
 	incarnation  uint64         // the number that the gate gave this manager's last registration
 	answeredAt   core.Instant   // when the last acknowledged call was sent; initially the boot
 	watch        jobclock.Watch // detects that this machine was suspended
-	failed       int            // calls since the last response
+	failedCalls  int            // calls since the last response
 }
 
 // gateLoop registers at the gate and sends it heartbeats, at an interval and whenever the backpressure level changes.
@@ -29,7 +29,7 @@ func (m *Manager) gateLoop() {
 	gate := gateLink{answeredAt: m.bootAt}
 	for m.ctx.Err() == nil {
 		sent := m.env.Now()
-		m.contact.Call(m.gates.Current())
+		m.gateContact.Call(m.gates.Current())
 		if !gate.registered() {
 			// standing.after returns the state that follows an event. The manager's main task has its own copy of the
 			// state, which the functions passed to m.commands update.
@@ -38,7 +38,7 @@ func (m *Manager) gateLoop() {
 		announces := gate.registered() && m.draining.Load()
 		hello, err := m.callGate(&gate, sent)
 		if announces { // also after an error: a gate that is gone must not delay the shutdown
-			m.commands.MustDo(func() { m.announced = true })
+			m.commands.MustDo(func() { m.shutdownAnnounced = true })
 		}
 		// Ignore a refused connection: that gate is down, so it has no cancellations to pass on, and another gate may
 		// lead.
@@ -62,8 +62,8 @@ func (m *Manager) gateLoop() {
 			m.gateAnswered(&gate, sent, hello)
 		}
 		wait := interval - m.env.Now().Sub(sent)
-		if !gate.registered() && gate.failed > 0 {
-			wait = m.retries.Wait(m.env.Rand(), gate.failed)
+		if !gate.registered() && gate.failedCalls > 0 {
+			wait = m.retries.Wait(m.env.Rand(), gate.failedCalls)
 		}
 		_ = m.wakeGate.Wait(m.ctx, max(wait, 0)) // woken early by a change of level or cores
 	}
@@ -73,8 +73,8 @@ func (m *Manager) gateLoop() {
 // was sent before the timeout proves nothing, because this process may have been paused or starved of CPU since;
 // only a call that was sent after it counts.
 func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
-	gate.failed++
-	m.contact.Failed(m.env, err)
+	gate.failedCalls++
+	m.gateContact.Failed(m.env, err)
 	if !gate.gateLost && sent.Sub(gate.answeredAt) >= m.config.gateTimeout() {
 		gate.standing = gate.after(gateTimedOut)
 		m.commands.MustDo(m.loseGate)
@@ -88,15 +88,15 @@ func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
 const maxAdoptionWait = 30 * time.Second
 
 func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol.GateHello) {
-	m.contact.Answered(m.env)
+	m.gateContact.Answered(m.env)
 	before := gate.answeredAt
-	gate.answeredAt, gate.failed = sent, 0
+	gate.answeredAt, gate.failedCalls = sent, 0
 	m.gateAnsweredAt.Store(int64(sent))
 	m.roundTrips.Add(sent, m.env.Now())
 	if lost := gate.watch.Take(hello.Pulse, sent, m.env.Now()); lost > 0 {
 		m.env.Log().Warn(jobclock.DescribeLoss(lost))
-		m.lost.Add(int64(lost))
-		m.commands.MustDo(func() { m.catchUp(lost, before) })
+		m.suspendedFor.Add(int64(lost))
+		m.commands.MustDo(func() { m.advanceJobClocks(lost, before) })
 	}
 	if gate.registered() {
 		gate.standing = gate.after(heartbeatAnswered)
@@ -135,7 +135,7 @@ func (m *Manager) loseGate() {
 func (m *Manager) callGate(link *gateLink, sent core.Instant) (hello protocol.GateHello, err error) {
 	timeout := m.config.Heartbeat
 	if !link.registered() {
-		timeout = role.RegistrationTimeout(m.config.Heartbeat, m.config.RetryMost, link.failed)
+		timeout = role.RegistrationTimeout(m.config.Heartbeat, m.config.RetryMost, link.failedCalls)
 	}
 	ctx, cancel := rpc.WithTimeout(m.env, m.ctx, timeout)
 	defer cancel()
@@ -146,7 +146,7 @@ func (m *Manager) callGate(link *gateLink, sent core.Instant) (hello protocol.Ga
 			protocol.MethodManagerRegister, &protocol.ManagerHello{
 				Datacenter: m.config.Datacenter, Boot: m.boot, Cores: m.cores.Load(),
 				Heartbeat: m.config.Heartbeat, Edition: protocol.Edition,
-				Place: m.config.Place, GateTimeout: m.config.followedWithoutGate(),
+				Place: m.config.Place, GateTimeout: m.config.servesWorkersFor(),
 				Workers: m.workers.count(), Dead: m.config.Dead, Grace: m.config.Grace,
 				GateTimeoutSetting: m.config.gateTimeout(), GateSilence: m.gateSilence(), Stamp: uint64(sent),
 				WorkersWait: m.callers.areWaiting(sent, &m.config),
@@ -172,7 +172,7 @@ func (m *Manager) gateSilence() time.Duration {
 // end here. Only the manager's task calls it.
 func (m *Manager) handleHello(hello protocol.GateHello) {
 	m.incarnation, m.standing = hello.Incarnation, m.standing.after(heartbeatAnswered)
-	m.keepStops(hello.Stops)
+	m.storeStops(hello.Stops)
 	m.gateLevel = hello.Level
 	if !m.gateLevel.Known() {
 		m.gateLevel = backpressure.Reject

@@ -61,7 +61,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 	}
 	x := m.members[i]
 	x.unverified = slices.Clone(in.Streams) // checked against the jobs in stopUnknownLoad
-	x.arrival.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
+	x.lastHeartbeat.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
 	m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
 	if known {
 		// Ask about attempts that the worker no longer runs: it may have reported their end to a previous leader.
@@ -76,7 +76,7 @@ func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint
 // heldOf returns how many cores of a worker are allocated, and how many attempts run there without a core of their own.
 func (m *Manager) heldOf(x *member) (cores, sharing uint32) {
 	for _, j := range m.jobs {
-		for a := range j.all() {
+		for a := range j.allAttempts() {
 			if !a.holdsCores || !a.assignedTo(x) {
 				continue
 			}
@@ -101,7 +101,7 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 			r.Reply(m.reply(nil))
 			return
 		}
-		x.arrival.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
+		x.lastHeartbeat.Store(&jobclock.Arrival{Stamp: in.Stamp, At: m.env.Now()})
 		m.recordHeartbeat(x, r.Caller(), in.Wall, in.Leaving)
 		r.Reply(m.reply(x))
 	})
@@ -155,7 +155,7 @@ func (m *Manager) reply(x *member) *protocol.ManagerReply {
 		Heartbeat: m.config.Heartbeat, Silence: m.config.silence(), GateBoot: m.gateBoot, Term: m.term,
 		Assigned: x != nil && x.held+x.sharing > 0, Stops: m.stops.orders.Load(),
 		Times: jobclock.ListOf(m.adoptedTimes(x)),
-		Pulse: jobclock.Pulse{Source: m.boot, At: m.env.Now(), Lost: time.Duration(m.lost.Load())},
+		Pulse: jobclock.Pulse{Source: m.boot, At: m.env.Now(), Lost: time.Duration(m.suspendedFor.Load())},
 	}
 }
 
@@ -183,7 +183,7 @@ func (m *Manager) updateHealth(now core.Instant) {
 		m.giveUp(x, "no heartbeat for "+m.config.giveUp().String())
 	}
 	m.giveUpAwaited(now) // adopted attempts whose workers have not registered in time
-	m.dropDeliveries(now)
+	m.dropUnusedUploads(now)
 	m.publish()
 }
 
@@ -193,7 +193,7 @@ func (m *Manager) hasLeft(x *member, now core.Instant) bool {
 		return false
 	}
 	for _, j := range m.jobs {
-		for a := range j.all() {
+		for a := range j.allAttempts() {
 			// An attempt is unconfirmed if it has finished, but the gate may lack its last entries.
 			if a.assignedTo(x) && (a.state.mayRun() || a.unconfirmed()) {
 				return false

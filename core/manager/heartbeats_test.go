@@ -43,7 +43,7 @@ func TestWorkersLeaveRoomForDispatches(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			playAll(t, small, func(r *check.Run, s *stage) {
+			runScript(t, small, func(r *check.Run, s *stage) {
 				group := core.NewGroup(s.env, s.env.Context())
 				for n := range 10 * minCommands {
 					group.Go(fmt.Sprintf("%s %d", c.name, n), func(context.Context) error { return c.send(s) })

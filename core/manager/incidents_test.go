@@ -44,8 +44,9 @@ func (s *stage) endJob(job string) {
 	require.NoError(s.run, s.send(protocol.MethodJobEnd, &protocol.JobEnd{Job: job, Token: 5}))
 }
 
-// cutOff reports that the worker has stopped attempt 1 after losing its manager, with part of its plan left to run.
-func (s *stage) cutOff() {
+// reportCutOff reports that the worker has stopped attempt 1 after losing its manager, with part of its plan left to
+// run.
+func (s *stage) reportCutOff() {
 	s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndCutOff, Rest: true})
 }
 
@@ -78,8 +79,8 @@ var incidents = []struct {
 		require.ErrorIs(s.run, s.send(protocol.MethodAdopt, &protocol.Adopt{Job: "j", Token: 4}), rpc.NotOwner)
 		forAnother := &protocol.Adopt{Job: "k", Manager: 9, Ended: true}
 		require.ErrorIs(s.run, s.send(protocol.MethodAdopt, forAnother), rpc.Busy)
-		require.Len(s.run, s.program.jobs, 1)
-		require.False(s.run, s.program.jobs[0].ended())
+		require.Len(s.run, s.underTest.jobs, 1)
+		require.False(s.run, s.underTest.jobs[0].ended())
 	}, counts{"stale_refused": 4}, nil},
 	{"an unknown attempt ends", stage{}, func(s *stage) {
 		ended := &protocol.Ended{Stream: streamOf("j"), Incarnation: 2}
@@ -89,32 +90,32 @@ var incidents = []struct {
 	}, counts{"ends_unknown": 1}, nil},
 	{"the worker refuses to run", stage{refuseRun: rpc.Errorf(rpc.Invalid, "no engine")}, func(s *stage) {
 		s.sleep(time.Second)
-		require.Equal(s.run, protocol.EndFailed, s.last().State)
-		require.Contains(s.run, s.last().Error, "no engine")
+		require.Equal(s.run, protocol.EndFailed, s.lastResult().State)
+		require.Contains(s.run, s.lastResult().Error, "no engine")
 	}, counts{"runs_refused": 1, "attempts_lost": 1}, nil},
 	{"the worker is another process", stage{refuseRun: rpc.NotFound}, func(*stage) {}, counts{}, nil},
 	{"a result is lost", stage{lostResults: 2}, func(s *stage) {
 		s.ended("j")
 		s.sleep(15 * time.Second)
 		require.Equal(s.run, []uint64{1, 2, 3}, []uint64{s.results[0].Send, s.results[1].Send, s.results[2].Send})
-		s.alive = false
+		s.workerAlive = false
 		s.sleep(20 * time.Second)
-		require.Greater(s.run, s.last().Send, uint64(3), "the next statement also gets a new Send number")
-		require.Equal(s.run, "no heartbeat for 16.5s", s.last().Attempts[0].Error)
+		require.Greater(s.run, s.lastResult().Send, uint64(3), "the next statement also gets a new Send number")
+		require.Equal(s.run, "no heartbeat for 16.5s", s.lastResult().Attempts[0].Error)
 	}, counts{"calls_failed": 2}, workerLost},
 	{"the worker is lost", stage{}, func(s *stage) {
-		s.alive = false
+		s.workerAlive = false
 		s.sleep(20 * time.Second)
-		require.Equal(s.run, "worker w lost: no heartbeat for 16.5s", s.last().Error)
+		require.Equal(s.run, "worker w lost: no heartbeat for 16.5s", s.lastResult().Error)
 		require.Len(s.run, roletest.Facts[fact.WorkerHealth](&s.seen), 2)
 	}, counts{"attempts_lost": 1}, workerLost},
-	{"a successor is opened", stage{next: true, left: time.Minute}, (*stage).cutOff, counts{"attempts_next": 1}, nil},
-	{"a successor is refused", stage{next: true, left: time.Minute, refuseNext: true}, (*stage).cutOff,
+	{"a successor is opened", stage{next: true, left: time.Minute}, (*stage).reportCutOff, counts{"attempts_next": 1}, nil},
+	{"a successor is refused", stage{next: true, left: time.Minute, refuseNext: true}, (*stage).reportCutOff,
 		counts{"next_refused": 1}, []string{"INFO refused method=" + protocol.MethodNextAttempt}},
 	{"a displaced worker returns", stage{}, func(s *stage) {
 		s.register(2)
 		s.sleep(1500 * time.Millisecond)
-		s.alive = false
+		s.workerAlive = false
 		require.Equal(s.run, []fact.Displaced{{Worker: "w", Incarnation: 1}}, roletest.Facts[fact.Displaced](&s.seen))
 	}, counts{"displaced_refused": 1, "attempts_lost": 1}, []string{
 		"WARN worker given up worker=w why=another process has its name", "INFO worker registered worker=w",
@@ -132,8 +133,8 @@ var incidents = []struct {
 		applied := []protocol.Mark{{Stream: streamOf("j"), Ended: true}}
 		s.notify(protocol.MethodGateMarks, &protocol.Marks{Marks: applied})
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Leaving: true})
-		x := s.program.members[0]
-		s.alive = false
+		x := s.underTest.members[0]
+		s.workerAlive = false
 		s.sleep(4 * time.Second)
 		require.True(s.run, x.removed.Load(), "no task calls it any more")
 	}, counts{}, []string{"INFO worker left worker=w"}},
@@ -145,7 +146,7 @@ var incidents = []struct {
 	{"the gate is silent", stage{}, func(s *stage) {
 		s.gateSilent = true
 		s.sleep(time.Minute)
-		require.EqualError(s.run, s.program.Ready(), "no response from the gate at p:1; trying again")
+		require.EqualError(s.run, s.underTest.Ready(), "no response from the gate at p:1; trying again")
 		s.gateSilent = false
 	}, counts{}, []string{
 		"WARN no response from the gate at p:1", "ERROR load stops: no gate has responded for 30s gate=p:1",
@@ -160,9 +161,9 @@ var incidents = []struct {
 		s.registerAgain(&protocol.GateHello{GateBoot: 3, Standby: true})
 		s.report(1, false)
 		s.sleep(3 * time.Second)
-		require.NoError(s.run, s.program.Ready())
+		require.NoError(s.run, s.underTest.Ready())
 		require.ErrorIs(s.run, s.send(protocol.MethodExtend, &protocol.Extend{Job: "j", Token: 5}), rpc.Busy)
-		s.leads = inTerm(3)
+		s.gateHello = inTerm(3)
 		s.sleep(2 * time.Second)
 		s.adoptNow(s.adoption())
 		require.Empty(s.run, s.relays)
@@ -174,7 +175,7 @@ var incidents = []struct {
 	{"it shuts down", stage{}, func(s *stage) {
 		s.manager.Stop()
 		s.sleep(time.Second)
-		require.ErrorIs(s.run, s.program.Ready(), role.ErrStopping)
+		require.ErrorIs(s.run, s.underTest.Ready(), role.ErrStopping)
 		_, _ = s.dispatch("k", 1, 5)
 		s.ended("j")
 		s.endJob("j")
@@ -188,11 +189,11 @@ func TestEachIncidentIsCountedAndLogged(t *testing.T) {
 	for _, incident := range incidents {
 		t.Run(incident.name, func(t *testing.T) {
 			playExact(t, incident.set, func(r *check.Run, s *stage) {
-				require.NoError(r, s.program.Ready())
+				require.NoError(r, s.underTest.Ready())
 				s.start("j", 1)
 				incident.happen(s)
 				s.sleep(1200 * time.Millisecond)
-				require.Equal(r, incident.counts, roletest.Counts(s.program.Counters()))
+				require.Equal(r, incident.counts, roletest.Counts(s.underTest.Counters()))
 				usual := []string{"INFO connected to the gate at p:1", "INFO worker registered worker=w cores=2"}
 				require.NoError(r, s.seen.Logged(append(usual, incident.logged...)...))
 			})
@@ -201,7 +202,7 @@ func TestEachIncidentIsCountedAndLogged(t *testing.T) {
 }
 
 func TestAClockThatStaysOffIsReportedOnceEachTime(t *testing.T) {
-	playExact(t, stage{late: true}, func(r *check.Run, s *stage) {
+	playExact(t, stage{noWorker: true}, func(r *check.Run, s *stage) {
 		warnings := func(offset time.Duration, beats int) int {
 			for range beats {
 				wall := s.env.Wall().Add(offset).UnixNano()
@@ -222,7 +223,7 @@ func TestAClockThatStaysOffIsReportedOnceEachTime(t *testing.T) {
 
 func TestInvalidRequestsAreRefusedAndChangeNothing(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
-		before := s.program.taken()
+		before := s.underTest.describeAllocations()
 		for _, hello := range []protocol.WorkerHello{
 			{Incarnation: 1, Cores: 1}, {Worker: "v", Cores: 1}, {Worker: "v", Incarnation: 1},
 			{Worker: "v", Incarnation: 1, Cores: maxCores + 1},
@@ -238,7 +239,7 @@ func TestInvalidRequestsAreRefusedAndChangeNothing(t *testing.T) {
 			damage(adopt)
 			require.ErrorIs(r, s.send(protocol.MethodAdopt, adopt), rpc.Invalid)
 		}
-		require.Equal(r, before, s.program.taken())
+		require.Equal(r, before, s.underTest.describeAllocations())
 	})
 }
 
@@ -253,8 +254,8 @@ func TestAWorkerGetsTheGatesRefusalOfItsCounts(t *testing.T) {
 }
 
 func TestWorkersAndLostWorkersAreBounded(t *testing.T) {
-	playExact(t, stage{late: true}, func(r *check.Run, s *stage) {
-		m := s.program
+	playExact(t, stage{noWorker: true}, func(r *check.Run, s *stage) {
+		m := s.underTest
 		for i := range maxWorkers {
 			m.members = append(m.members, &member{name: fmt.Sprintf("%05d", i), incarnation: 1})
 			m.rememberLost(m.members[i])
@@ -271,8 +272,8 @@ func TestWorkersAndLostWorkersAreBounded(t *testing.T) {
 
 func TestAManagerThatCannotServeSaysWhy(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
-		require.Equal(r, string(s.program.Addr()), s.helloIn.Place, "Place defaults to the manager's address")
-		config := s.program.config
+		require.Equal(r, string(s.underTest.Addr()), s.lastHello.Place, "Place defaults to the manager's address")
+		config := s.underTest.config
 		config.Margin = -1
 		_, err := New(s.env, config)
 		require.ErrorContains(r, err, "manager: margin is -1")
@@ -295,7 +296,7 @@ func TestRareBranchesShrinkTheConfiguration(t *testing.T) {
 		"manager/registers-again",
 	}
 	playExact(t, stage{seen: roletest.Recorder{Taken: taken}}, func(r *check.Run, s *stage) {
-		c := s.program.config
+		c := s.underTest.config
 		require.Equal(r, []int{minCommands, minRelayBuffer}, []int{c.Commands, c.RelayBuffer})
 		require.Equal(r, shortStop, c.StopWithin)
 		s.sleep(9 * time.Second)

@@ -86,10 +86,10 @@ func (j *job) completeThrough() (k int64, ok bool) {
 			return 0, false
 		}
 		if a.reported != noEntry {
-			newest = max(newest, a.through)
+			newest = max(newest, a.newestWindow)
 		}
 		if a.willReport() {
-			k = min(k, a.through-1)
+			k = min(k, a.newestWindow-1)
 		}
 	}
 	return min(k, newest), newest > -1<<62
@@ -122,9 +122,9 @@ func (j *job) extend(deadline core.Instant) bool {
 	return later
 }
 
-// keepOpen stores an Open request for a share that is yet to be adopted, unless a request with more changes is already
-// stored.
-func (j *job) keepOpen(in *protocol.Open) {
+// storeOpenRequest stores an Open request for a share that is yet to be adopted, unless a request with more changes is
+// already stored.
+func (j *job) storeOpenRequest(in *protocol.Open) {
 	i := slices.IndexFunc(j.earlyOpens, func(o *protocol.Open) bool { return o.Workflow == in.Workflow })
 	if i < 0 {
 		j.earlyOpens = append(j.earlyOpens, in)
@@ -156,8 +156,8 @@ func (j *job) attempts() iter.Seq[*attempt] {
 	}
 }
 
-// all iterates over the attempts that may hold cores: the current ones and their successors.
-func (j *job) all() iter.Seq[*attempt] {
+// allAttempts iterates over the attempts that may hold cores: the current ones and their successors.
+func (j *job) allAttempts() iter.Seq[*attempt] {
 	return func(yield func(*attempt) bool) {
 		for a := range j.attempts() {
 			if !yield(a) || a.successor != nil && a.successor.next != nil && !yield(a.successor.next) {

@@ -47,7 +47,7 @@ func (m *Manager) waitsFor(now core.Instant) string {
 	case len(m.relay.reports) > 0 || m.relay.sending:
 		m.relay.urgent = true
 		return "reports"
-	case m.standing.registered() && !m.announced: // standing is this manager's state at the gate.
+	case m.standing.registered() && !m.shutdownAnnounced: // standing is this manager's state at the gate.
 		return "the gate"
 	}
 	return ""

@@ -27,11 +27,11 @@ type Manager struct {
 	node          *rpc.Node
 	gates         *role.Gates
 	endpoint      core.Endpoint // the endpoint that node uses
-	contact       role.Contact  // owned by gateLoop, the "gate task", which sends heartbeats to the gate
+	gateContact   role.Contact  // owned by gateLoop, the "gate task", which sends heartbeats to the gate
 	retries       rpc.RetryPolicy
 	callers       callers      // since when workers have been calling this manager while it does not lead
 	stops         stopKeeper   // job cancellations that no gate has stored yet
-	lost          atomic.Int64 // time.Duration: how long this machine was suspended; set by gateLoop
+	suspendedFor  atomic.Int64 // time.Duration: how long this machine was suspended; set by gateLoop
 	roundTrips    jobclock.RoundTrips
 	boot          uint64 // random ID of this start of the process
 	bootAt        core.Instant
@@ -65,24 +65,24 @@ type Manager struct {
 	standing standing // whether this manager leads, and whether the gate responds
 	members  members  // the registered workers
 	// Worker processes that were declared lost, and may register again.
-	lostWorkers []lostWorker
-	jobs        []*job
-	deliveries  []*delivery // transfers of large requests and data files to workers
-	waiting     []*attempt  // closed attempts that await a successor
-	awaited     []*attempt  // attempts taken over from an earlier manager, whose workers still have time to register
-	expected    []string    // jobs that the gate has named, and that have not arrived yet
-	idleJobs    []string    // jobs that have arrived without load for this datacenter, and may get some later
-	leaving     role.Shutdown
-	announced   bool               // a heartbeat that announces the shutdown has returned
-	relay       buffer             // workers' reports that wait to be sent to the gate
-	encoded     []byte             // buffer in which reports are encoded to find their size
-	gauge       backpressure.Gauge // backpressure from the fill of relay
-	pressure    backpressure.Gauge // backpressure from Config.ExtraFill
-	gateBoot    uint64             // ID of the start of the gate's process
-	gateLevel   backpressure.Level
-	incarnation uint64 // assigned by the gate
-	term        uint64 // the term in which this manager leads; 0 before the first
-	leadsSince  core.Instant
+	lostWorkers       []lostWorker
+	jobs              []*job
+	deliveries        []*delivery // transfers of large requests and data files to workers
+	waiting           []*attempt  // closed attempts that await a successor
+	awaited           []*attempt  // attempts taken over from an earlier manager, whose workers still have time to register
+	expected          []string    // jobs that the gate has named, and that have not arrived yet
+	idleJobs          []string    // jobs that have arrived without load for this datacenter, and may get some later
+	leaving           role.Shutdown
+	shutdownAnnounced bool               // a heartbeat that announces the shutdown has returned
+	relay             buffer             // workers' reports that wait to be sent to the gate
+	encoded           []byte             // buffer in which reports are encoded to find their size
+	gauge             backpressure.Gauge // backpressure from the fill of relay
+	pressure          backpressure.Gauge // backpressure from Config.ExtraFill
+	gateBoot          uint64             // ID of the start of the gate's process
+	gateLevel         backpressure.Level
+	incarnation       uint64 // assigned by the gate
+	term              uint64 // the term in which this manager leads; 0 before the first
+	leadsSince        core.Instant
 }
 
 // firstRetry is the longest wait before the first retry of a call.
@@ -139,7 +139,7 @@ func New(env core.Env, config Config) (*Manager, error) {
 		config:   config,
 		node:     node,
 		endpoint: endpoint,
-		gates:    role.NewGates(config.Gate), contact: role.NewContact("gate", config.Gate),
+		gates:    role.NewGates(config.Gate), gateContact: role.NewContact("gate", config.Gate),
 		boot:   env.Rand().Uint64() | 1,
 		bootAt: now, leadsSince: now,
 		wake:          wake,
@@ -212,7 +212,7 @@ func (m *Manager) untilWork(now core.Instant) time.Duration {
 	until := min(m.relay.untilFlush(now), m.untilSuccessor(now), m.untilGiveUpAwaited(now),
 		m.leaving.UntilNext(now))
 	for _, x := range m.members {
-		until = min(until, m.config.untilWorse(now.Sub(x.receivedAt)))
+		until = min(until, m.config.untilHealthDrops(now.Sub(x.receivedAt)))
 	}
 	for _, j := range m.jobs {
 		until = min(until, j.untilRemoved(m, now))

@@ -42,9 +42,9 @@ type member struct {
 	unverified  []stats.Stream // streams that it reported as running, not yet checked against the jobs
 	receivedAt  core.Instant   // when its last heartbeat arrived
 	answeredAt  core.Instant   // when a heartbeat was last acknowledged; refused ones do not count
-	// arrival is the last acknowledged heartbeat. Requests to the worker echo its stamp, the worker's time of sending,
-	// so other tasks read it, too.
-	arrival atomic.Pointer[jobclock.Arrival]
+	// lastHeartbeat is the last acknowledged heartbeat. Requests to the worker echo its stamp, the worker's time of
+	// sending, so other tasks read it, too.
+	lastHeartbeat atomic.Pointer[jobclock.Arrival]
 
 	health health
 
@@ -95,8 +95,8 @@ func (c *Config) healthAt(silence time.Duration) (h health, giveUp bool) {
 	}
 }
 
-// untilWorse returns the time until the health of a worker that stays silent changes next.
-func (c Config) untilWorse(silence time.Duration) time.Duration {
+// untilHealthDrops returns the time until the health of a worker that stays silent changes next.
+func (c Config) untilHealthDrops(silence time.Duration) time.Duration {
 	for _, bound := range []time.Duration{c.Suspected, c.Dead, c.giveUp()} {
 		if silence < bound {
 			return bound - silence

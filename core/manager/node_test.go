@@ -23,54 +23,54 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// few has few seeds, which is enough here: these tests cover only the manager's tasks, and package scenarios covers the
-// protocol.
-var few = simtest.Options{Seeds: 20}
+// fewSeeds has few seeds, which is enough here: these tests cover only the manager's tasks, and package scenarios
+// covers the protocol.
+var fewSeeds = simtest.Options{Seeds: 20}
 
 // stage is a manager and a peer whose script plays both its gate and its worker "w". Its fields set how the gate and
 // the worker respond, and record the requests that they get.
 type stage struct {
-	peer    *sim.Node // plays the gate and the workers
-	run     *check.Run
-	manager *sim.Node
-	program *Manager // the Manager that the node runs
-	env     core.Env
-	node    *rpc.Node
-	seen    roletest.Recorder // the facts that the manager has noted
-	world   sim.Config
-	alive   bool // the worker sends heartbeats
+	peer        *sim.Node // plays the gate and the workers
+	run         *check.Run
+	manager     *sim.Node
+	underTest   *Manager // the Manager that the node runs
+	env         core.Env
+	node        *rpc.Node
+	seen        roletest.Recorder // the facts that the manager has noted
+	world       sim.Config
+	workerAlive bool // the worker sends heartbeats
 
-	answered core.Instant   // when the last acknowledged heartbeat was sent
-	closed   []core.Instant // when each request in closes arrived
-	closes   []protocol.CloseStream
-	results  []protocol.Result
-	holding  bool          // the gate does not respond to requests to close an attempt
-	final    bool          // in the response to a close: the gate has the attempt's last entry
-	next     bool          // in the response to a close: a successor may be requested
-	left     time.Duration // in the response to a close: the time until the plan ends
+	answered      core.Instant   // when the last acknowledged heartbeat was sent
+	closeTimes    []core.Instant // when each request in closes arrived
+	closeRequests []protocol.CloseStream
+	results       []protocol.Result
+	holdClose     bool          // the gate does not respond to requests to close an attempt
+	final         bool          // in the response to a close: the gate has the attempt's last entry
+	next          bool          // in the response to a close: a successor may be requested
+	left          time.Duration // in the response to a close: the time until the plan ends
 
 	adopt                []string // the jobs that the gate tells the manager to adopt
-	late                 bool     // the worker is not registered before the script begins
-	silent               bool     // the worker responds to no run request
-	deaf                 int      // the number of stop requests that the worker ignores
+	noWorker             bool     // the worker is not registered before the script begins
+	ignoresRuns          bool     // the worker responds to no run request
+	stopsToIgnore        int      // the number of stop requests that the worker ignores
 	configure            func(*Config)
 	running              protocol.Running // the worker's response to run requests
 	refuseRun            error            // the worker's response to run requests, if it refuses them
 	runs                 []protocol.Run
 	ranAt                []core.Instant         // when each request in runs arrived
-	nexts                []protocol.NextAttempt // the requests for a successor
+	nextRequests         []protocol.NextAttempt // the requests for a successor
 	counts               []stats.Counts         // the counts in the manager's reports of refused streams
-	nextAt               []core.Instant         // when each request in nexts arrived
+	nextRequestAt        []core.Instant         // when each request in nexts arrived
 	refuseNext           bool                   // the gate refuses requests for a successor
 	holdNext             bool                   // the gate does not respond to requests for a successor
 	stops                []protocol.Stop
 	extends              []protocol.Extend
-	waits                []string                  // what the manager reported to wait for during shutdown
-	beatIn               protocol.ManagerHeartbeat // the manager's last heartbeat
+	shutdownWaits        []string                  // what the manager reported to wait for during shutdown
+	lastHeartbeat        protocol.ManagerHeartbeat // the manager's last heartbeat
 	gateSilent           bool                      // the gate responds to no registration and no heartbeat
-	leads                *protocol.GateHello       // overrides the gate's response to registrations
-	replaced             bool                      // the gate knows another manager: heartbeats are refused
-	unanswered           bool                      // the gate responds to no registration
+	gateHello            *protocol.GateHello       // overrides the gate's response to registrations
+	managerReplaced      bool                      // the gate knows another manager: heartbeats are refused
+	ignoresHello         bool                      // the gate responds to no registration
 	given                uint64                    // the manager's incarnation, if it is not 1
 	slowRun              time.Duration             // how long the worker takes to respond to a run request
 	level                backpressure.Level        // the gate's backpressure level
@@ -79,10 +79,10 @@ type stage struct {
 	pulse                jobclock.Pulse            // the gate's monotonic clock in its responses to heartbeats
 	lostResults          int                       // the number of results that get no response
 	beats, registrations int                       // how many the manager has sent
-	helloIn              protocol.ManagerHello     // the manager's last registration
+	lastHello            protocol.ManagerHello     // the manager's last registration
 	relays               []protocol.Relay
 	marks                []protocol.Marks
-	slow                 time.Duration // how long the gate takes to respond to a registration
+	helloDelay           time.Duration // how long the gate takes to respond to a registration
 }
 
 // play runs a script against a manager whose worker has registered with two cores.
@@ -93,10 +93,10 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 	w := r.World(s.world)
 	w.Observe(func(o sim.Observation) {
 		if f, ok := o.Event.(fact.Leaving); ok {
-			s.waits = append(s.waits, f.Waits)
+			s.shutdownWaits = append(s.shutdownWaits, f.Waits)
 		}
 	})
-	s.run, s.alive = r, true
+	s.run, s.workerAlive = r, true
 	s.manager = w.AddNode("m", func(env core.Env) {
 		config := DefaultConfig()
 		config.Datacenter, config.Listen, config.Gate = "dc", "m:1", "p:1"
@@ -105,7 +105,7 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 		}
 		m, err := New(s.seen.Wrap(env, w.Now), config)
 		require.NoError(r, err)
-		s.program = m
+		s.underTest = m
 		require.NoError(r, m.Run())
 	})
 	s.peer = w.AddNode("p", func(core.Env) {})
@@ -118,12 +118,12 @@ func (s *stage) play(r *check.Run, script func(s *stage)) {
 		s.handle()
 		env.Go("serve", func() { _ = s.node.Serve(env.Context()) })
 		s.sleep(time.Second)
-		if !s.late {
+		if !s.noWorker {
 			s.register(1)
-			env.Go("heartbeats", s.beat)
+			env.Go("heartbeats", s.sendHeartbeats)
 		}
 		script(s)
-		require.NoError(r, s.seen.Waste(w.Now()))
+		require.NoError(r, s.seen.CheckNoWaste(w.Now()))
 	})
 	require.Nil(r, w.Run())
 }
@@ -132,28 +132,28 @@ func (s *stage) handle() {
 	hello := protocol.GateHello{GateBoot: 3, Incarnation: max(s.given, 1), Adopt: s.adopt}
 	rpc.HandleInline(s.node, protocol.MethodManagerRegister,
 		func(_ core.Address, in *protocol.ManagerHello, r rpc.Responder) {
-			s.registrations, s.helloIn = s.registrations+1, *in
+			s.registrations, s.lastHello = s.registrations+1, *in
 			switch {
-			case s.gateSilent || s.unanswered:
-			case s.slow > 0:
-				s.env.Go("answer", func() { s.sleep(s.slow); r.Reply(&hello) })
-			case s.leads != nil:
-				r.Reply(s.leads)
+			case s.gateSilent || s.ignoresHello:
+			case s.helloDelay > 0:
+				s.env.Go("answer", func() { s.sleep(s.helloDelay); r.Reply(&hello) })
+			case s.gateHello != nil:
+				r.Reply(s.gateHello)
 			default:
 				r.Reply(&hello)
 			}
 		})
 	rpc.HandleInline(s.node, protocol.MethodManagerHeartbeat,
 		func(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Responder) {
-			s.beats, s.beatIn = s.beats+1, *in
+			s.beats, s.lastHeartbeat = s.beats+1, *in
 			hello := hello
 			hello.Level, hello.GateBoot, hello.Pulse = s.level, cmp.Or(s.gateBoot, hello.GateBoot), s.pulse
-			if s.leads != nil {
-				hello.Incarnation = s.leads.Incarnation
+			if s.gateHello != nil {
+				hello.Incarnation = s.gateHello.Incarnation
 			}
 			switch {
 			case s.gateSilent:
-			case s.replaced:
+			case s.managerReplaced:
 				r.Fail(rpc.NotFound)
 			default:
 				r.Reply(&hello)
@@ -179,7 +179,7 @@ func (s *stage) handleCallsOfAttempts() {
 	rpc.HandleInline(s.node, protocol.MethodStop,
 		func(_ core.Address, in *protocol.Stop, r rpc.Responder) {
 			s.stops = append(s.stops, *in)
-			if len(s.stops) > s.deaf {
+			if len(s.stops) > s.stopsToIgnore {
 				r.Reply(&protocol.Taken{})
 			}
 		})
@@ -190,7 +190,7 @@ func (s *stage) handleCallsOfAttempts() {
 		})
 	rpc.HandleInline(s.node, protocol.MethodNextAttempt,
 		func(_ core.Address, in *protocol.NextAttempt, r rpc.Responder) {
-			s.nexts, s.nextAt = append(s.nexts, *in), append(s.nextAt, s.env.Now())
+			s.nextRequests, s.nextRequestAt = append(s.nextRequests, *in), append(s.nextRequestAt, s.env.Now())
 			switch {
 			case s.holdNext:
 			case s.refuseNext:
@@ -208,14 +208,14 @@ func (s *stage) handleCallsOfAttempts() {
 				r.Fail(s.refuseRun)
 			case s.slowRun > 0:
 				s.env.Go("respond", func() { s.sleep(s.slowRun); r.Reply(&s.running) })
-			case !s.silent:
+			case !s.ignoresRuns:
 				r.Reply(&s.running)
 			}
 		})
 	rpc.HandleInline(s.node, protocol.MethodStreamClose,
 		func(_ core.Address, in *protocol.CloseStream, r rpc.Responder) {
-			s.closed, s.closes = append(s.closed, s.env.Now()), append(s.closes, *in)
-			if !s.holding {
+			s.closeTimes, s.closeRequests = append(s.closeTimes, s.env.Now()), append(s.closeRequests, *in)
+			if !s.holdClose {
 				r.Reply(&protocol.StreamClosed{Final: s.final, Next: s.next, Left: s.left})
 			}
 		})
@@ -256,8 +256,8 @@ func workerHello(name string, incarnation uint64, cores uint32) protocol.WorkerH
 	return protocol.WorkerHello{Worker: name, Incarnation: incarnation, Cores: cores, Edition: protocol.Edition}
 }
 
-// second registers another worker, which stays alive.
-func (s *stage) second(cores uint32) {
+// addSecondWorker registers another worker, which stays alive.
+func (s *stage) addSecondWorker(cores uint32) {
 	s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: cores})
 	s.env.Go("heartbeats of x", func() {
 		for s.env.Context().Err() == nil {
@@ -268,10 +268,10 @@ func (s *stage) second(cores uint32) {
 	})
 }
 
-func (s *stage) beat() {
+func (s *stage) sendHeartbeats() {
 	for s.env.Context().Err() == nil {
 		s.sleep(time.Second)
-		if !s.alive {
+		if !s.workerAlive {
 			continue
 		}
 		sent := s.env.Now()
@@ -321,14 +321,14 @@ func (s *stage) ended(job string) {
 }
 
 func TestADeadWorkerIsGivenUpAfterGraceAndMarginAndNotBefore(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start("j", 1)
 			s.sleep(4 * time.Second)
-			s.alive = false
+			s.workerAlive = false
 			s.sleep(30 * time.Second)
-			require.Len(r, s.closed, 1)
-			waited := s.closed[0].Sub(s.answered)
+			require.Len(r, s.closeTimes, 1)
+			waited := s.closeTimes[0].Sub(s.answered)
 			require.GreaterOrEqual(r, waited, 16500*time.Millisecond)
 			require.Less(r, waited, 19*time.Second)
 			require.Len(r, s.results, 1)
@@ -338,41 +338,41 @@ func TestADeadWorkerIsGivenUpAfterGraceAndMarginAndNotBefore(t *testing.T) {
 }
 
 func TestAWorkerThatIsBackInTimeLosesNothing(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start("j", 1)
-			s.alive = false
+			s.workerAlive = false
 			s.sleep(13 * time.Second)
-			s.alive = true
+			s.workerAlive = true
 			s.sleep(30 * time.Second)
-			require.Empty(r, s.closed)
+			require.Empty(r, s.closeTimes)
 		})
 	})
 }
 
 func TestTheAttemptsOfARestartedWorkerAreClosedAtOnce(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start("j", 1)
-			s.alive = false
+			s.workerAlive = false
 			s.sleep(2 * time.Second)
 			s.register(2)
 			s.sleep(2 * time.Second)
-			require.Len(r, s.closed, 1, "the attempt must be closed at once")
+			require.Len(r, s.closeTimes, 1, "the attempt must be closed at once")
 		})
 	})
 }
 
 func TestCoresAreNotGivenTwiceToAWorkerThatComesBack(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start("j", 2)
-			s.holding, s.alive = true, false // the gate does not respond to closes
+			s.holdClose, s.workerAlive = true, false // the gate does not respond to closes
 			s.sleep(20 * time.Second)
 			s.register(1)
 			_, err := s.dispatch("k", 1, 5)
 			require.ErrorIs(r, err, rpc.Busy, "the lost attempt still holds the cores")
-			s.holding = false
+			s.holdClose = false
 			s.sleep(15 * time.Second)
 			s.register(1)
 			_, err = s.dispatch("k", 2, 5)
@@ -386,11 +386,11 @@ func TestCoresAreNotGivenTwiceToAWorkerThatComesBack(t *testing.T) {
 // The worker is lost after the dispatch, but before the gate's Open request arrives. The gate may have opened the
 // attempt, and would then have a new manager start it. So its cores must not go to another job.
 func TestAnAttemptThatIsLostBeforeItsOpeningKeepsItsCores(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			_, err := s.dispatch("j", 2, 5)
 			require.NoError(r, err)
-			s.alive = false
+			s.workerAlive = false
 			s.sleep(20 * time.Second)
 			s.register(1)
 			_, err = s.dispatch("k", 1, 5)
@@ -404,7 +404,7 @@ func TestAnAttemptThatIsLostBeforeItsOpeningKeepsItsCores(t *testing.T) {
 }
 
 func TestADispatchIsIdempotentAndAStaleTokenIsRefused(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			first, err := s.dispatch("j", 1, 5)
 			require.NoError(r, err)
@@ -427,14 +427,14 @@ func TestADispatchIsIdempotentAndAStaleTokenIsRefused(t *testing.T) {
 
 // A worker may die after it has reported the end of an attempt, but before the gate has its last entry.
 func TestAWorkerThatDiesAfterTheEndMayHaveKeptItsLastEntry(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.final = check.Draw(r, "the gate had all", true, false)
 			s.start("j", 1)
 			s.ended("j")
-			s.alive = false
+			s.workerAlive = false
 			s.sleep(30 * time.Second)
-			require.Len(r, s.closed, 1)
+			require.Len(r, s.closeTimes, 1)
 			last := s.results[len(s.results)-1]
 			if s.final {
 				require.Len(r, s.results, 1, "nothing has changed")
@@ -448,10 +448,10 @@ func TestAWorkerThatDiesAfterTheEndMayHaveKeptItsLastEntry(t *testing.T) {
 }
 
 func TestAManagerThatIsAskedToStopEndsAllItsTasks(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start("j", 1)
-			s.holding, s.alive = true, false
+			s.holdClose, s.workerAlive = true, false
 			s.sleep(20 * time.Second) // the manager is asking the gate to close the attempt
 			s.manager.Stop()
 			s.sleep(33 * time.Second) // the gate's response never arrives

@@ -16,7 +16,7 @@ func (m *Manager) Ready() error {
 	if m.untilShutdown.Err() != nil {
 		return role.ErrStopping
 	}
-	return m.contact.Problem() // why the manager has no contact with its gate, or nil
+	return m.gateContact.Problem() // why the manager has no contact with its gate, or nil
 }
 
 // workers counts the workers by state.

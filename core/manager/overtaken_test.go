@@ -28,19 +28,19 @@ func (s *stage) registerCrashed() {
 }
 
 func TestALateRegistrationOfACrashedWorkerDisplacesNobody(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.registerCrashed()
 		s.sleep(10 * time.Second)
 		require.False(r, s.heartbeat().Unknown)
-		require.Empty(r, s.closes)
+		require.Empty(r, s.closeRequests)
 	})
 }
 
 func TestALateRegistrationDoesNotKeepOutAWorkerThatWasGivenUp(t *testing.T) {
-	playAll(t, stage{}, func(_ *check.Run, s *stage) {
-		s.alive = false
-		s.sleep(certain + 2*time.Second) // after this long, the silent worker has certainly been given up
+	runScript(t, stage{}, func(_ *check.Run, s *stage) {
+		s.workerAlive = false
+		s.sleep(surelyStoppedAfter + 2*time.Second) // after this long, the silent worker has certainly been given up
 		s.registerCrashed()
 		s.sleep(10 * time.Second)
 		s.register(1)
@@ -59,13 +59,13 @@ func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
 	open := &protocol.Open{Job: "j", Token: 5, Workflow: "wf", Attempts: []protocol.Attempt{
 		{Attempt: 1, Worker: "w", Incarnation: 1}, {Shard: 1, Attempt: 1, Worker: "w", Incarnation: 1},
 	}}
-	playAll(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		if check.Draw(r, "the job has ended", true, false) {
 			s.endJob("j")
 			require.NoError(r, s.send(protocol.MethodOpen, open))
 			s.adoptNow(unopened(s))
 			s.sleep(time.Second)
-			require.Len(r, s.closes, 2)
+			require.Len(r, s.closeRequests, 2)
 			require.NotEmpty(r, s.results)
 			return
 		}
@@ -81,24 +81,24 @@ func TestAnOpeningThatOvertakesAnAdoptionIsKept(t *testing.T) {
 
 // The gate lacks the attempt's last entry, and waits for it until the attempt is closed.
 func TestAnAdoptedAttemptIsClosedIfItsWorkerReportsItsEndAndNeverRegisters(t *testing.T) {
-	playAll(t, stage{late: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		s.adoptNow(s.adoption())
 		s.ended("j") // The worker reports that its attempt has completed.
-		s.sleep(certain + 2*time.Second)
-		require.Len(r, s.closes, 2)
-		require.Equal(r, protocol.EndLost, s.last().Attempts[0].State)
+		s.sleep(surelyStoppedAfter + 2*time.Second)
+		require.Len(r, s.closeRequests, 2)
+		require.Equal(r, protocol.EndLost, s.lastResult().Attempts[0].State)
 	})
 }
 
 // Until a gate has acknowledged a heartbeat, the worker would be told to stop the load at once.
 func TestNoLoadStartsWhileWorkersAreToldThatThereIsNoGate(t *testing.T) {
-	playAll(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
+	runScript(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.gateSilent = true
 		s.sleep(35 * time.Second)
-		s.cutOff()
+		s.reportCutOff()
 		s.sleep(3 * time.Second)
-		require.Len(r, s.nexts, 1, "the gate responds to other calls")
+		require.Len(r, s.nextRequests, 1, "the gate responds to other calls")
 		require.True(r, s.heartbeat().NoGate)
 		require.Len(r, s.runs, 1)
 		s.gateSilent = false
@@ -111,18 +111,18 @@ func TestNoLoadStartsWhileWorkersAreToldThatThereIsNoGate(t *testing.T) {
 // worker leaves.
 func TestAWorkerThatDeclinesIsNotChosenAgain(t *testing.T) {
 	left := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true} // Rest: a successor may continue
-	playAll(t, stage{running: left, next: true, left: time.Minute}, func(r *check.Run, s *stage) {
+	runScript(t, stage{running: left, next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Second)
-		require.Len(r, s.closes, 1)
-		require.Empty(r, s.nexts)
+		require.Len(r, s.closeRequests, 1)
+		require.Empty(r, s.nextRequests)
 	})
 }
 
 // A worker that looks for the leader may report the end of an attempt to a manager that does not yet know that it has
 // been replaced.
 func TestAWorkerThatReturnsWithoutItsLoadIsAskedAboutIt(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Second)
 		hello := protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 4, Streams: []stats.Stream{streamOf("j")}}

@@ -88,8 +88,8 @@ func (m *Manager) deliveryTo(x *member, in *protocol.Dispatch) *delivery {
 // deliveryTries bounds how long a worker that does not respond delays a start.
 const deliveryTries = 3
 
-// dropDeliveries ends and forgets the deliveries that no dispatch has needed for their lifetime.
-func (m *Manager) dropDeliveries(now core.Instant) {
+// dropUnusedUploads ends and forgets the deliveries that no dispatch has needed for their lifetime.
+func (m *Manager) dropUnusedUploads(now core.Instant) {
 	m.deliveries = slices.DeleteFunc(m.deliveries, func(d *delivery) bool {
 		isOld := now.Sub(d.neededAt) > deliveryLifetime
 		if isOld {

@@ -30,18 +30,18 @@ func TestARefusedDispatchTakesNothing(t *testing.T) {
 		}},
 	} {
 		t.Run(refusal.why, func(t *testing.T) {
-			// playAll runs the script against a manager, under several seeds. The stage acts as its gate and its
+			// runScript runs the script against a manager, under several seeds. The stage acts as its gate and its
 			// worker.
-			playAll(t, stage{}, func(r *check.Run, s *stage) {
+			runScript(t, stage{}, func(r *check.Run, s *stage) {
 				s.start("j", 1) // of two cores
-				before := s.program.taken()
+				before := s.underTest.describeAllocations()
 				for range 3 {
 					in := dispatchOf("k", 1, 5)
 					refusal.cause(in)
 					_, err := call[protocol.Split](s, protocol.MethodDispatch, in)
 					require.ErrorIs(r, err, refusal.code)
 				}
-				require.Equal(r, before, s.program.taken())
+				require.Equal(r, before, s.underTest.describeAllocations())
 				_, err := s.dispatch("k", 1, 5)
 				require.NoError(r, err, "the other core is free")
 			})
@@ -54,12 +54,12 @@ func TestARefusedDispatchTakesNothing(t *testing.T) {
 func TestASuccessorThatTheGateRefusesHasNoCores(t *testing.T) {
 	// The gate says that a successor may be requested for the minute that is left of the plan, but refuses the request.
 	set := stage{next: true, left: time.Minute, refuseNext: true}
-	playAll(t, set, func(r *check.Run, s *stage) {
+	runScript(t, set, func(r *check.Run, s *stage) {
 		s.start("j", 2)
-		s.second(2)     // registers a second worker with two cores
-		s.alive = false // the first worker stops its heartbeats
+		s.addSecondWorker(2)  // registers a second worker with two cores
+		s.workerAlive = false // the first worker stops its heartbeats
 		s.sleep(30 * time.Second)
-		require.Len(r, s.nexts, 1)
+		require.Len(r, s.nextRequests, 1)
 		_, err := s.dispatch("k", 2, 5)
 		require.NoError(r, err, "all cores of the other worker are free")
 	})

@@ -106,8 +106,8 @@ func (m *Manager) report(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 			m.relay.urgent = m.relay.urgent || e.Final
 			if a := m.find(e.Stream); a != nil {
 				// e.K is the entry's window. a.reported says whether the attempt has sent any entry, or its final one.
-				a.through, a.reported = max(a.through, e.K), a.reported.after(e.Final)
-				a.share.job.followWorker(e.At, m.env.Now())
+				a.newestWindow, a.reported = max(a.newestWindow, e.K), a.reported.after(e.Final)
+				a.share.job.advanceClockTo(e.At, m.env.Now())
 			}
 		}
 		m.publish() // makes the backpressure level, which depends on the buffer, visible to other tasks

@@ -34,7 +34,7 @@ func (m *Manager) updateResult(s *share) {
 	}
 	next.Count++
 	s.result.current, s.result.exists = next, true
-	m.rules.stated(s)
+	m.rules.onNewResult(s)
 	if !s.result.sending {
 		s.result.sending = true
 		m.env.Go("result/"+s.job.id+"/"+s.workflow.Name, func() { m.sendResult(s) })
@@ -67,7 +67,7 @@ func (s *share) describe(datacenter string) protocol.Result {
 			Shard: a.stream.Shard, Attempt: a.stream.Attempt, Worker: a.shard.Worker, State: a.end,
 			Error: a.reason,
 		})
-		r.Provided = merge(r.Provided, a.provided)
+		r.Provided = merge(r.Provided, a.extractedValues)
 	}
 	if lost == len(s.attempts) {
 		r.State = protocol.EndLost

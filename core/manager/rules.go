@@ -50,7 +50,7 @@ func newRules(m *Manager) *rules {
 func (r *rules) beliefs() {
 	m, e := r.m, &r.calls.Evidence
 	e.BelievesUpTo(&e.Leader, duty.Acknowledged, m.gateAnsweredAt.Load())
-	e.Believes(&e.Leader, duty.ToldOfShutdown, m.announced)
+	e.Believes(&e.Leader, duty.ToldOfShutdown, m.shutdownAnnounced)
 	for _, x := range m.members {
 		worker := e.Peer(x.incarnation)
 		e.BelievesUpTo(worker, duty.Heard, int64(max(x.receivedAt, x.answeredAt)))
@@ -67,7 +67,7 @@ func (r *rules) beliefs() {
 				attempt := e.Attempt(a.stream)
 				e.Believes(attempt, duty.Asked, a.state == stateRunning && m.workerOf(a) != nil)
 				e.Believes(attempt, duty.Ended, a.state == stateFinished || a.state == stateConfirming)
-				e.BelievesUpTo(attempt, duty.Window, a.through)
+				e.BelievesUpTo(attempt, duty.Window, a.newestWindow)
 				e.Believes(attempt, duty.LastEntry, a.reported == lastEntry)
 				// a.applied says that the gate has all of the attempt's entries, or wants no more.
 				e.Believes(attempt, duty.HasAllEntries, a.applied)
@@ -121,7 +121,7 @@ func (r *rules) checkMembers() {
 		}
 	}
 	for _, j := range m.jobs {
-		for a := range j.all() {
+		for a := range j.allAttempts() {
 			if a.holdsCores && m.workerOf(a) != nil {
 				allocated += max(a.shard.Cores, 1)
 			}
@@ -183,7 +183,7 @@ func (r *rules) jobEnded(j *job) {
 	if r == nil {
 		return
 	}
-	for a := range j.all() {
+	for a := range j.allAttempts() {
 		if x := r.m.workerOf(a); x != nil && a.state.runs() {
 			r.oweStop("stop/", j.id, x)
 		}
@@ -211,8 +211,8 @@ func (r *rules) stopping(task, job string, x *member) {
 	}
 }
 
-// stated is called when a share has a new result.
-func (r *rules) stated(s *share) {
+// onNewResult is called when a share has a new result.
+func (r *rules) onNewResult(s *share) {
 	if r == nil {
 		return
 	}
@@ -226,8 +226,8 @@ func (r *rules) stated(s *share) {
 	})
 }
 
-// rounding is by how much two deadlines may differ and still count as the same.
-const rounding = 2 * time.Millisecond
+// deadlineTolerance is by how much two deadlines may differ and still count as the same.
+const deadlineTolerance = 2 * time.Millisecond
 
 // calling checks a call that the manager is about to make.
 func (r *rules) calling(c duty.Call) {

@@ -90,7 +90,7 @@ func (m *Manager) callRun(
 			return errNoGate
 		}
 		request := a.request(m.env.Now())
-		arrival, timing := *x.arrival.Load(), a.share.job.timing.Load()
+		arrival, timing := *x.lastHeartbeat.Load(), a.share.job.timing.Load()
 		request.Stamp, request.Clock, request.WarmUp = arrival.Stamp, timing.clock.Read(arrival), timing.warmUp
 		d = m.env.Now().Add(request.Deadline)
 		how, err = rpc.Call[protocol.Running](ctx, m.node, to, core.Normal, protocol.MethodRun, request)

@@ -20,7 +20,7 @@ func (s *stage) heartbeat() protocol.ManagerReply {
 }
 
 func TestLoadStopsWhenTheGateIsSilentForItsTimeoutEachTime(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		for range 2 {
 			s.gateSilent = true
@@ -37,7 +37,7 @@ func TestLoadStopsWhenTheGateIsSilentForItsTimeoutEachTime(t *testing.T) {
 }
 
 func TestAManagerThatWasPausedWaitsForTheGatesAnswer(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.gateSilent = true
 		s.sleep(1500 * time.Millisecond) // a heartbeat waits for its response
@@ -52,10 +52,10 @@ func TestAManagerThatWasPausedWaitsForTheGatesAnswer(t *testing.T) {
 }
 
 func TestAManagerWhoseGateWasNeverThereStopsWhatItsWorkersRun(t *testing.T) {
-	playAll(t, stage{late: true, gateSilent: true}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, gateSilent: true}, func(r *check.Run, s *stage) {
 		s.register(1)
 		require.False(r, s.heartbeat().NoGate)
-		s.env.Go("heartbeats", s.beat)
+		s.env.Go("heartbeats", s.sendHeartbeats)
 		s.sleep(37 * time.Second) // only a call that begins after 30 s proves that the gate is gone
 		require.True(r, s.heartbeat().NoGate)
 	})
@@ -67,17 +67,17 @@ func TestAShareKeepsTheSilenceThatItWasSplitWith(t *testing.T) {
 	const workersSilence = 40 * time.Second
 	// The gate tells the manager to adopt the job j. When it closes an attempt, it allows a successor (next), and says
 	// that 5 minutes are left.
-	set := stage{late: true, adopt: []string{"j"}, next: true, left: 5 * time.Minute}
-	playAll(t, set, func(r *check.Run, s *stage) {
+	set := stage{noWorker: true, adopt: []string{"j"}, next: true, left: 5 * time.Minute}
+	runScript(t, set, func(r *check.Run, s *stage) {
 		adopted := s.adoption()
 		adopted.Shares[0].Split.Silence = workersSilence
 		adopted.Shares[0].Attempts[0].Final = true
 		s.adoptNow(adopted)
-		s.second(2)               // registers a second worker, with two cores
+		s.addSecondWorker(2)      // registers a second worker, with two cores
 		s.sleep(42 * time.Second) // 43 s after the boot of the manager
-		require.Empty(r, s.nexts)
+		require.Empty(r, s.nextRequests)
 		s.sleep(3 * time.Second)
-		require.Len(r, s.nexts, 1)
+		require.Len(r, s.nextRequests, 1)
 		require.Equal(r, workersSilence, s.runs[len(s.runs)-1].Silence)
 		split, err := s.dispatch("k", 1, 5)
 		require.NoError(r, err)

@@ -11,12 +11,12 @@ import (
 // gateStandby handles the gate's response that another manager leads. While it is a standby, this manager registers
 // again at every heartbeat.
 func (m *Manager) gateStandby(gate *gateLink, sent core.Instant) {
-	m.contact.Answered(m.env)
+	m.gateContact.Answered(m.env)
 	if gate.phase != standby {
 		m.commands.MustDo(m.standBy)
 	}
 	// standing is the manager's state towards the gate; after returns the state that follows an event.
-	gate.standing, gate.answeredAt, gate.failed = gate.after(toldToStandBy), sent, 0
+	gate.standing, gate.answeredAt, gate.failedCalls = gate.after(toldToStandBy), sent, 0
 }
 
 // standBy makes the manager wait until the gate makes it the leader. Its workers are refused, and go to the leader.

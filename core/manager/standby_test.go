@@ -13,13 +13,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// In these tests, a stage scripts the manager's gate and its worker "w"; stage.leads is the gate's response to a
+// In these tests, a stage scripts the manager's gate and its worker "w"; stage.gateHello is the gate's response to a
 // registration. The constant certain is the time after which a worker without acknowledged heartbeats has certainly
 // stopped.
 func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
 	// With next, the gate allows successors for closed attempts; left is the time that is left of their plan.
-	set := stage{late: true, leads: &protocol.GateHello{GateBoot: 3, Standby: true}, next: true, left: time.Minute}
-	playAll(t, set, func(r *check.Run, s *stage) {
+	set := stage{noWorker: true, gateHello: &protocol.GateHello{GateBoot: 3, Standby: true}, next: true, left: time.Minute}
+	runScript(t, set, func(r *check.Run, s *stage) {
 		hello := workerHello("w", 1, 2)
 		// Several says that the worker knows several managers.
 		hello.Several = check.Draw(r, "it knows several managers", true, false)
@@ -30,28 +30,28 @@ func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
 
 		// GateHello.Earlier is for how long earlier managers of the datacenter may still respond to workers.
 		earlier := 10 * time.Second
-		s.leads = &protocol.GateHello{GateBoot: 3, Incarnation: 2, Term: 2, Earlier: earlier, Adopt: []string{"j"}}
+		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 2, Term: 2, Earlier: earlier, Adopt: []string{"j"}}
 		leads := s.env.Now()
 		s.sleep(2 * time.Second)
 		s.adoptNow(s.adoption())
-		s.second(2)
-		s.sleep(earlier + certain + time.Second)
-		require.Len(r, s.nexts, 2)
-		for i, next := range s.nexts {
+		s.addSecondWorker(2)
+		s.sleep(earlier + surelyStoppedAfter + time.Second)
+		require.Len(r, s.nextRequests, 2)
+		for i, next := range s.nextRequests {
 			require.Equal(r, uint64(2), next.Term)
-			require.GreaterOrEqual(r, s.nextAt[i].Sub(leads), earlier+certain, "an earlier leader may have answered w")
+			require.GreaterOrEqual(r, s.nextRequestAt[i].Sub(leads), earlier+surelyStoppedAfter, "an earlier leader may have answered w")
 		}
 	})
 }
 
 func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
-	set := stage{leads: &protocol.GateHello{GateBoot: 3, Incarnation: 1, Term: 1}}
-	playAll(t, set, func(r *check.Run, s *stage) {
+	set := stage{gateHello: &protocol.GateHello{GateBoot: 3, Incarnation: 1, Term: 1}}
+	runScript(t, set, func(r *check.Run, s *stage) {
 		s.start("j", 2)
 		require.Equal(r, uint64(1), s.heartbeat().Term)
-		s.leads, s.replaced = &protocol.GateHello{GateBoot: 3, Incarnation: 3, Term: 3, Adopt: []string{"j"}}, true
+		s.gateHello, s.managerReplaced = &protocol.GateHello{GateBoot: 3, Incarnation: 3, Term: 3, Adopt: []string{"j"}}, true
 		s.sleep(2 * time.Second)
-		s.replaced = false
+		s.managerReplaced = false
 		s.sleep(2 * time.Second)
 		require.Empty(r, s.stops, "the worker's load is not stopped")
 		_, err := s.dispatch("k", 1, 5)
@@ -61,15 +61,15 @@ func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
 		s.adoptNow(s.adoption())
 		s.sleep(time.Second)
 		require.Len(r, s.runs, runs+2, "the manager asks for the state of both attempts")
-		require.Empty(r, s.closed)
+		require.Empty(r, s.closeTimes)
 	})
 }
 
 // A restarted gate can hand jobs over before the manager receives the response to its registration, which begins a new
 // term.
 func TestJobsAreTakenOverOnlyAfterTheRegistrationIsAnswered(t *testing.T) {
-	playAll(t, stage{leads: &protocol.GateHello{GateBoot: 3, Incarnation: 1, Term: 1}}, func(r *check.Run, s *stage) {
-		s.replaced, s.unanswered = true, true
+	runScript(t, stage{gateHello: &protocol.GateHello{GateBoot: 3, Incarnation: 1, Term: 1}}, func(r *check.Run, s *stage) {
+		s.managerReplaced, s.ignoresHello = true, true
 		s.sleep(2 * time.Second)
 		_, err := call[protocol.Taken](s, protocol.MethodAdopt, s.adoption())
 		require.ErrorIs(r, err, rpc.Busy, "the new term would drop the job")
@@ -78,10 +78,10 @@ func TestJobsAreTakenOverOnlyAfterTheRegistrationIsAnswered(t *testing.T) {
 
 // A job can end, and be forgotten, before the gate has handed it over.
 func TestAManagerDoesNotWaitForeverForAJobThatHasEnded(t *testing.T) {
-	playAll(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy)
-		s.leads = &protocol.GateHello{GateBoot: 3, Incarnation: 1}
+		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 1}
 		s.sleep(maxAdoptionWait + 5*time.Second)
 		_, err = s.dispatch("k", 1, 5)
 		require.NoError(r, err)
@@ -91,10 +91,10 @@ func TestAManagerDoesNotWaitForeverForAJobThatHasEnded(t *testing.T) {
 // A registration that was delayed on its way can reach the next gate, which then responds to heartbeats. The manager
 // must still ask that gate which jobs it is to adopt.
 func TestAManagerAsksANewGateWhichJobsAreLeftToExpect(t *testing.T) {
-	playAll(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+	runScript(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy)
-		s.leads = &protocol.GateHello{GateBoot: 3, Incarnation: 2}
+		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 2}
 		s.sleep(5 * time.Second)
 		_, err = s.dispatch("k", 1, 5)
 		require.NoError(r, err)
@@ -103,9 +103,9 @@ func TestAManagerAsksANewGateWhichJobsAreLeftToExpect(t *testing.T) {
 
 // A gate without enough CPU time may need longer than a heartbeat interval for each response.
 func TestAManagerRegistersAtAGateThatIsSlow(t *testing.T) {
-	playAll(t, stage{late: true, slow: 1800 * time.Millisecond}, func(r *check.Run, s *stage) {
+	runScript(t, stage{noWorker: true, helloDelay: 1800 * time.Millisecond}, func(r *check.Run, s *stage) {
 		s.sleep(20 * time.Second)
-		require.Equal(r, "dc", s.beatIn.Datacenter, "the manager has sent no heartbeat")
+		require.Equal(r, "dc", s.lastHeartbeat.Datacenter, "the manager has sent no heartbeat")
 	})
 }
 
@@ -113,7 +113,7 @@ func TestAManagerRegistersAtAGateThatIsSlow(t *testing.T) {
 func TestRequestsThatWereMeantForAnotherManagerAreRefused(t *testing.T) {
 	// given is the incarnation that the gate gives this manager. Each request names the incarnation that it is meant
 	// for.
-	playAll(t, stage{given: 5}, func(r *check.Run, s *stage) {
+	runScript(t, stage{given: 5}, func(r *check.Run, s *stage) {
 		adopt := s.adoption()
 		for _, c := range []struct {
 			manager uint64
@@ -135,7 +135,7 @@ func TestRequestsThatWereMeantForAnotherManagerAreRefused(t *testing.T) {
 
 // The workers' load stops 15 s after the manager's last response, and so 30 s after the gate's last response.
 func TestWorkersWithSeveralManagersAreNotAnsweredForLongWithoutAGate(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		beat := protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1, Several: true}
 		s.gateSilent = true
 		s.sleep(13 * time.Second)
@@ -149,10 +149,10 @@ func TestWorkersWithSeveralManagersAreNotAnsweredForLongWithoutAGate(t *testing.
 
 // A worker's measurements would be lost if the manager gave it up after refusing its heartbeats for lack of a gate.
 func TestAManagerWithoutAGateGivesUpOnlyWorkersThatAreSilent(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		beat := protocol.WorkerHeartbeat{Worker: "w", Incarnation: 1, Several: true}
 		s.start("j", 1)
-		s.alive, s.gateSilent = false, true
+		s.workerAlive, s.gateSilent = false, true
 		for range 60 {
 			s.sleep(time.Second)
 			_, _ = call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat, &beat)
@@ -162,30 +162,30 @@ func TestAManagerWithoutAGateGivesUpOnlyWorkersThatAreSilent(t *testing.T) {
 		reply, err := call[protocol.ManagerReply](s, protocol.MethodWorkerHeartbeat, &beat)
 		require.NoError(r, err)
 		require.False(r, reply.Unknown)
-		require.Empty(r, s.closed)
-		s.sleep(certain + 2*time.Second)
-		require.Len(r, s.closed, 1, "the attempt is closed once its worker is silent")
+		require.Empty(r, s.closeTimes)
+		s.sleep(surelyStoppedAfter + 2*time.Second)
+		require.Len(r, s.closeTimes, 1, "the attempt is closed once its worker is silent")
 	})
 }
 
 func TestTheLoadOfWorkersThatHaveCertainlyEndedContinuesAtOnce(t *testing.T) {
 	set := stage{
-		late: true, adopt: []string{"j"}, next: true, left: time.Minute,
+		noWorker: true, adopt: []string{"j"}, next: true, left: time.Minute,
 		// WorkersEnded says that the workers of earlier managers ran in those managers' processes, and have ended too.
 		configure: func(c *Config) { c.WorkersEnded = true },
 	}
-	playAll(t, set, func(r *check.Run, s *stage) {
+	runScript(t, set, func(r *check.Run, s *stage) {
 		s.hello(workerHello("w", 2, 2)) // a new process of the name
 		s.adoptNow(s.adoption())
 		s.sleep(time.Second)
-		require.Len(r, s.nexts, 2)
-		require.Equal(r, uint64(2), s.nexts[0].Incarnation)
+		require.Len(r, s.nextRequests, 2)
+		require.Equal(r, uint64(2), s.nextRequests[0].Incarnation)
 	})
 }
 
 // A dispatch from a restarted gate is refused as Busy until the manager has that gate's GateHello.
 func TestADispatchOfARestartedGateWaitsForItsHello(t *testing.T) {
-	playAll(t, stage{}, func(r *check.Run, s *stage) {
+	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		in := dispatchOf("j", 1, 5)
 		in.GateBoot, in.Manager = 4, 1
 		_, err := call[protocol.Split](s, protocol.MethodDispatch, in)

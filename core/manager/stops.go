@@ -45,7 +45,7 @@ func (k *stopKeeper) requests(now core.Instant) (all []*stops.Request) {
 	if k.hasOrdersToExchange() {
 		all = append(all, &stops.Request{Orders: k.orders.Load()})
 	}
-	if sums := measured.Fit(measured.Sum(k.interim.Since(gatherFor, now))); len(sums) > 0 {
+	if sums := measured.FitMessage(measured.Sum(k.interim.Since(gatherFor, now))); len(sums) > 0 {
 		all = append(all, &stops.Request{Interim: sums})
 	}
 	return all
@@ -119,14 +119,14 @@ func (m *Manager) exchangeStopsWith(ctx context.Context, gate string, request *s
 		// Settled has the orders that the ledger has stored, or that cancel nothing.
 		m.stops.orders.CompareAndSwap(kept, kept.Without(reply.Settled.Has))
 		if isWanted {
-			m.keepStops(reply.Unstored)
+			m.storeStops(reply.Unstored)
 		}
 	})
 }
 
-// keepStops stores cancellation orders, and ends the jobs that they apply to. Workers get the orders with their next
+// storeStops stores cancellation orders, and ends the jobs that they apply to. Workers get the orders with their next
 // heartbeats.
-func (m *Manager) keepStops(more *stops.List) {
+func (m *Manager) storeStops(more *stops.List) {
 	if more == nil {
 		return
 	}
@@ -134,14 +134,14 @@ func (m *Manager) keepStops(more *stops.List) {
 	m.counters.stopsDropped.Add(dropped)
 	m.stops.orders.Store(orders)
 	for _, j := range m.jobs {
-		m.obeyStops(j)
+		m.endIfCancelled(j)
 	}
 }
 
 // keepStopsOfWorker stores the orders that a worker passes on. From a worker with a certificate, it accepts only orders
 // that a gate has signed.
 func (m *Manager) keepStopsOfWorker(orders *stops.List, worker *core.Peer) {
-	m.keepStops(orders.Without(func(o stops.Order) bool {
+	m.storeStops(orders.Without(func(o stops.Order) bool {
 		if worker == nil || m.stops.orders.Load().Has(o) || o.IsOfGate(m.endpoint) {
 			return false
 		}
@@ -152,8 +152,8 @@ func (m *Manager) keepStopsOfWorker(orders *stops.List, worker *core.Peer) {
 
 var errUnsigned = errors.New("no gate has signed it")
 
-// obeyStops ends a job if the manager holds a cancellation order that applies to the job.
-func (m *Manager) obeyStops(j *job) {
+// endIfCancelled ends a job if the manager holds a cancellation order that applies to the job.
+func (m *Manager) endIfCancelled(j *job) {
 	if j.ended() || !m.stops.orders.Load().Stops(j.id, j.owner.Load()) {
 		return
 	}

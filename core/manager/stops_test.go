@@ -62,7 +62,7 @@ func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
 			Stops: &stops.List{Orders: []stops.Order{{Job: "j", Permitted: true}}},
 		})
 		require.NoError(r, err)
-		s.sleep(s.program.config.answersWithoutGate())
+		s.sleep(s.underTest.config.answersWithoutGate())
 		// Several says that the worker knows other managers, to which it can go.
 		_, err = rpc.Call[protocol.ManagerReply](s.env.Context(), worker, "m:1", core.Critical,
 			protocol.MethodWorkerHeartbeat, &protocol.WorkerHeartbeat{Worker: "other", Incarnation: 1, Several: true})
@@ -76,7 +76,7 @@ func TestAWorkerThatIsRefusedStillGetsTheOrders(t *testing.T) {
 // Leaving closes the connection, which would lose the response with a cancellation.
 func TestAManagerLeavesAStandbyOnlyAfterItsExchangeOfStops(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
-		m, hasLeft := s.program, false
+		m, hasLeft := s.underTest, false
 		round := core.NewLatch(m.env) // opens when the manager's exchange of cancellations has ended
 		m.stops.round.Store(round)
 		m.env.Go("leave", func() {

@@ -16,20 +16,20 @@ import (
 
 // Each of these happens while the gate has not responded to the request for a successor.
 //
-// The fixture stage (node_test.go) plays the gate and the worker "w". s.cutOff makes the worker end its attempt early,
-// with load left for a successor. s.register(2) registers a new process under the worker's name. s.nexts and s.closes
-// have the manager's requests to open a successor and to close an attempt. The fields next and left are the gate's
-// response to a close: a successor is allowed, and the plan has that much time left. With holdNext, the gate does not
-// respond to requests for a successor.
+// The fixture stage (node_test.go) plays the gate and the worker "w". s.reportCutOff makes the worker end its attempt
+// early, with load left for a successor. s.register(2) registers a new process under the worker's name. s.nexts and
+// s.closes have the manager's requests to open a successor and to close an attempt. The fields next and left are the
+// gate's response to a close: a successor is allowed, and the plan has that much time left. With holdNext, the gate
+// does not respond to requests for a successor.
 func TestWhatHappensWhileASuccessorIsRequested(t *testing.T) {
-	set := stage{next: true, left: time.Minute, holdNext: true, leads: inTerm(1)}
+	set := stage{next: true, left: time.Minute, holdNext: true, gateHello: inTerm(1)}
 	script := func(name string, f func(r *check.Run, s *stage)) {
 		t.Run(name, func(t *testing.T) {
 			playExact(t, set, func(r *check.Run, s *stage) {
 				s.start("j", 1)
-				s.cutOff()
+				s.reportCutOff()
 				s.sleep(time.Second)
-				require.Len(r, s.nexts, 1)
+				require.Len(r, s.nextRequests, 1)
 				f(r, s)
 			})
 		})
@@ -38,33 +38,33 @@ func TestWhatHappensWhileASuccessorIsRequested(t *testing.T) {
 		s.endJob("j")
 		s.holdNext, s.refuseNext = false, true
 		s.sleep(10 * time.Second)
-		require.Equal(r, protocol.EndStopped, s.last().Attempts[0].State)
+		require.Equal(r, protocol.EndStopped, s.lastResult().Attempts[0].State)
 	})
 	script("its worker is replaced", func(r *check.Run, s *stage) {
-		s.alive = false
+		s.workerAlive = false
 		s.register(2)
 		s.holdNext, s.next = false, false
 		s.sleep(10 * time.Second)
-		require.Equal(r, "its worker is gone", s.closes[1].Reason)
-		require.True(r, s.closes[1].Stopped, "no worker was asked to run the successor")
+		require.Equal(r, "its worker is gone", s.closeRequests[1].Reason)
+		require.True(r, s.closeRequests[1].Stopped, "no worker was asked to run the successor")
 		require.Len(r, s.runs, 1)
 	})
 	script("another manager leads", func(r *check.Run, s *stage) {
-		x := s.program.members[0]
+		x := s.underTest.members[0]
 		s.registerAgain(&protocol.GateHello{GateBoot: 3, Standby: true})
 		s.sleep(10 * time.Second)
 		require.Empty(r, s.results)
-		require.NotContains(r, roletest.Counts(s.program.Counters()), "next_refused")
+		require.NotContains(r, roletest.Counts(s.underTest.Counters()), "next_refused")
 		require.True(r, x.removed.Load())
 		require.Zero(r, x.held)
-		require.Zero(r, s.program.cores.Load())
+		require.Zero(r, s.underTest.cores.Load())
 		require.Len(r, s.manager.Tasks(), 5, "%v", s.manager.Tasks())
 	})
 }
 
 func TestAManagerThatStandsByForgetsWhatIsOutOfDate(t *testing.T) {
-	asleep(t, stage{adopt: []string{"j"}, silent: true}, func(r *check.Run, s *stage) {
-		m := s.program
+	playIdle(t, stage{adopt: []string{"j"}, ignoresRuns: true}, func(r *check.Run, s *stage) {
+		m := s.underTest
 		s.register(2)
 		s.report(1, false)
 		s.sleep(moment)
@@ -92,7 +92,7 @@ func TestWhenAWorkerHasCertainlyStopped(t *testing.T) {
 		"member": 3 * second, "lost": 4 * second, "of an earlier term": m.leadsSince, "unknown": m.leadsSince,
 	} {
 		a := &attempt{share: &share{}, shard: protocol.Shard{Worker: worker}}
-		want := answered.Add(certain)
+		want := answered.Add(surelyStoppedAfter)
 		m.config.WorkersEnded = false
 		require.Equal(t, want, m.stoppedBy(a), worker)
 		if answered == m.leadsSince {
@@ -107,14 +107,14 @@ func TestAWorkerThatWasGivenUpAndReportsItsEndIsNotWaitedFor(t *testing.T) {
 	playExact(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(moment)
-		s.alive = false
+		s.workerAlive = false
 		s.register(2)
 		s.sleep(time.Second)
-		require.Empty(r, s.nexts)
-		s.cutOff()
+		require.Empty(r, s.nextRequests)
+		s.reportCutOff()
 		s.sleep(moment)
-		require.Len(r, s.nexts, 1)
-		require.Len(r, s.closes, 1)
+		require.Len(r, s.nextRequests, 1)
+		require.Len(r, s.closeRequests, 1)
 	})
 }
 
@@ -122,15 +122,15 @@ func TestAWorkerThatIsLostBeforeTheOpenRequestHasSentNothing(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("j", 1, 5)
 		require.NoError(r, err)
-		s.alive = false
+		s.workerAlive = false
 		s.register(2)
 		s.sleep(time.Second)
-		require.Empty(r, s.closes, "the gate has opened nothing")
+		require.Empty(r, s.closeRequests, "the gate has opened nothing")
 		s.start("j", 1)
 		s.sleep(time.Second)
-		require.Equal(r, "another process has its name", s.closes[0].Reason)
-		require.True(r, s.closes[0].Stopped)
-		require.Equal(r, protocol.EndLost, s.last().State)
+		require.Equal(r, "another process has its name", s.closeRequests[0].Reason)
+		require.True(r, s.closeRequests[0].Stopped)
+		require.Equal(r, protocol.EndLost, s.lastResult().State)
 	})
 }
 
@@ -144,17 +144,17 @@ func TestOnlyAnAttemptThatTheGateMayLackIsClosedWhenItsWorkerIsLost(t *testing.T
 			marks := []protocol.Mark{{Stream: streamOf("j"), Ended: ended}}
 			s.notify(protocol.MethodGateMarks, &protocol.Marks{Marks: marks})
 			s.sleep(moment)
-			require.Equal(r, protocol.EndCompleted, s.last().State)
+			require.Equal(r, protocol.EndCompleted, s.lastResult().State)
 			s.register(2)
 			s.sleep(time.Second)
-			require.Len(r, s.closes, closes)
+			require.Len(r, s.closeRequests, closes)
 		})
 	}
 }
 
 func TestAnAdoptedShareThatWasNotOpenedWaitsForItsWorker(t *testing.T) {
 	for _, returns := range []bool{true, false} {
-		asleep(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		playIdle(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 			adopt := s.adoption()
 			share := &adopt.Shares[0]
 			share.Attempts, share.Split.Shards = nil, []protocol.Shard{{Cores: 1, Worker: "x", Incarnation: 7}}
@@ -163,14 +163,14 @@ func TestAnAdoptedShareThatWasNotOpenedWaitsForItsWorker(t *testing.T) {
 				Job: "j", Token: 5, Workflow: "wf", Attempts: []protocol.Attempt{{Attempt: 1, Worker: "x"}},
 			}
 			require.NoError(r, s.send(protocol.MethodOpen, open))
-			s.sleep(s.program.config.giveUp() - 2*time.Second)
-			require.Empty(r, s.closes)
+			s.sleep(s.underTest.config.giveUp() - 2*time.Second)
+			require.Empty(r, s.closeRequests)
 			if returns {
-				s.second(1) // another worker registers, with one core
+				s.addSecondWorker(1) // another worker registers, with one core
 			}
 			s.sleep(time.Second + moment)
 			require.Equal(r, returns, len(s.runs) == 1)
-			require.Equal(r, !returns, len(s.closes) == 1)
+			require.Equal(r, !returns, len(s.closeRequests) == 1)
 		})
 	}
 }
@@ -184,11 +184,11 @@ func (s *stage) dispatchAs(workflow string, cores uint64) {
 
 // cores returns the cores of each attempt of job j, and then the cores that worker w counts as held and as shared.
 func (s *stage) cores() (cores []uint32) {
-	for a := range s.program.job("j").attempts() {
+	for a := range s.underTest.job("j").attempts() {
 		cores = append(cores, a.shard.Cores)
 	}
-	x := s.program.members.find("w")
-	held, sharing := s.program.heldOf(x)
+	x := s.underTest.members.find("w")
+	held, sharing := s.underTest.heldOf(x)
 	require.Equal(s.run, []uint32{held, sharing}, []uint32{x.held, x.sharing})
 	return append(cores, held, sharing)
 }
@@ -226,13 +226,13 @@ func TestAdoptedLoadThatSharedCoresGetsOneBeforeAnotherJobDoes(t *testing.T) {
 }
 
 func TestACloseThatIsAnsweredAfterAnotherManagerLeadsChangesNothing(t *testing.T) {
-	playExact(t, stage{holding: true, leads: inTerm(1)}, func(r *check.Run, s *stage) {
+	playExact(t, stage{holdClose: true, gateHello: inTerm(1)}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
-		s.cutOff()
-		a := s.program.find(streamOf("j"))
-		s.program.commands.Do(func() { s.program.requestClose(a, "again") })
+		s.reportCutOff()
+		a := s.underTest.find(streamOf("j"))
+		s.underTest.commands.Do(func() { s.underTest.requestClose(a, "again") })
 		s.sleep(time.Second)
-		require.Len(r, s.closes, 1)
+		require.Len(r, s.closeRequests, 1)
 		s.registerAgain(&protocol.GateHello{GateBoot: 3, Standby: true})
 		s.sleep(10 * time.Second)
 		require.False(r, a.share.result.exists)
@@ -247,7 +247,7 @@ func TestACancelThatArrivesWhileTheManagerRegistersIsInItsResult(t *testing.T) {
 		require.ErrorIs(r, s.send(protocol.MethodJobEnd, end), rpc.Busy)
 		s.reportEnd(1, protocol.Ended{Incarnation: 1, State: protocol.EndStopped})
 		s.sleep(moment)
-		require.True(r, s.last().Cancelled)
+		require.True(r, s.lastResult().Cancelled)
 	})
 }
 
@@ -264,11 +264,11 @@ func TestCoresAreNotedWhenTheyAreAssignedAllocatedAndFreed(t *testing.T) {
 }
 
 func TestALostWorkerGetsNoMoreStopRequests(t *testing.T) {
-	playExact(t, stage{deaf: 1000}, func(r *check.Run, s *stage) {
+	playExact(t, stage{stopsToIgnore: 1000}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(moment)
 		s.endJob("j")
-		s.alive = false
+		s.workerAlive = false
 		s.sleep(30 * time.Second)
 		stops := len(s.stops)
 		s.sleep(30 * time.Second)
@@ -289,7 +289,7 @@ func TestAnAdoptedJobThatHasEndedStopsItsLoad(t *testing.T) {
 func TestAWorkerIsAskedByOneTaskAtATime(t *testing.T) {
 	playExact(t, stage{slowRun: time.Second}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
-		s.program.commands.Do(func() { s.program.run(s.program.find(streamOf("j")), runRequested) })
+		s.underTest.commands.Do(func() { s.underTest.run(s.underTest.find(streamOf("j")), runRequested) })
 		s.sleep(3 * time.Second)
 		require.Len(r, s.runs, 1)
 	})

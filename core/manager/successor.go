@@ -85,7 +85,7 @@ func (m *Manager) openSuccessor(a *attempt, x *member) {
 	shard.Cores = min(max(shard.Cores, 1), x.free()) // with 0 cores, the successor shares the cores in use
 	shard.Worker, shard.Incarnation = x.name, x.incarnation
 	next := m.allocateCores(a.share, shard, a.stream.Attempt+1, allocatedHere)
-	next.provided = a.provided
+	next.extractedValues = a.extractedValues
 	a.successor.next = next
 	request := protocol.NextAttempt{
 		Stream: a.stream, Token: a.share.job.token, Worker: x.name, Incarnation: x.incarnation,
@@ -120,8 +120,8 @@ func (m *Manager) successorOpened(a *attempt, opened protocol.NextOpened, answer
 	next.beganAt = min(next.beganAt, a.beganAt) // the gate's clock may have fallen behind since the request
 	next.ahead = opened.Ahead                   // the arrivals that earlier attempts may have sent beyond the plan
 	if opened.Plan != nil {
-		next.shard.Plan.Done = opened.Plan.Done // the iterations that users have started on earlier workers
-		m.change(a.share, opened.Plan.Changes)  // the gate computed opened.Ahead with these changes
+		next.shard.Plan.Done = opened.Plan.Done          // the iterations that users have started on earlier workers
+		m.applyPlanChanges(a.share, opened.Plan.Changes) // the gate computed opened.Ahead with these changes
 	}
 	a.share.attempts[a.stream.Shard] = next
 	if j.ended() {

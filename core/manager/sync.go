@@ -34,7 +34,7 @@ func (m *Manager) adoptionArrived(job string) {
 // arrive, and cores that seem free may be in use. m.standing is the state of the manager's registration with the gate.
 func (m *Manager) synced() bool { return m.standing.knowsJobs() && len(m.expected) == 0 }
 
-func (m *Manager) notSynced() error {
+func (m *Manager) errNotSynced() error {
 	m.counters.unsyncedRefused.Add(1)
 	return rpc.Errorf(rpc.Busy, "manager of %s has not learnt yet what runs here", m.config.Datacenter)
 }
@@ -43,7 +43,7 @@ func (m *Manager) notSynced() error {
 func (m *Manager) unready() error {
 	switch {
 	case !m.synced():
-		return m.notSynced()
+		return m.errNotSynced()
 	case m.leaving.Begun():
 		return rpc.Errorf(rpc.Busy, "manager of %s is leaving", m.config.Datacenter)
 	}
@@ -54,7 +54,7 @@ func (m *Manager) unready() error {
 // otherwise NotFound.
 func (m *Manager) unknown(what string) error {
 	if !m.synced() {
-		return m.notSynced()
+		return m.errNotSynced()
 	}
 	return rpc.Errorf(rpc.NotFound, "%s is not known here", what)
 }
@@ -66,12 +66,12 @@ func (m *Manager) jobFor(id string, token uint64) (*job, error) {
 	case j == nil:
 		return nil, m.unknown("job " + id)
 	case token < j.token:
-		return nil, m.stale(j, token)
+		return nil, m.refuseStaleToken(j, token)
 	}
 	return j, nil
 }
 
-func (m *Manager) stale(j *job, token uint64) error {
+func (m *Manager) refuseStaleToken(j *job, token uint64) error {
 	m.counters.staleRefused.Add(1)
 	return rpc.Errorf(rpc.NotOwner, "job %s: token %d is stale, %d is known", j.id, token, j.token)
 }
@@ -111,7 +111,7 @@ func (m *Manager) stopUnknownLoad(x *member) {
 		case j != nil:
 			m.stopJob(j.id, j.token, x)
 		default:
-			m.counters.strangersStopped.Add(1)
+			m.counters.unknownJobsStopped.Add(1)
 			m.stopJob(s.Job, anyToken, x)
 		}
 		checked = append(checked, s.Job)

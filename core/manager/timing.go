@@ -13,8 +13,8 @@ type timing struct {
 	clock  jobclock.Bounds // the job's clock, as an earliest and a latest time
 	warmUp time.Duration
 	stamp  core.Instant // when the manager sent the heartbeat to which the gate's reading of the clock refers
-	// lead is how far followWorker has advanced the clock. catchUp subtracts it, so that no suspension of this machine
-	// is corrected twice.
+	// lead is how far advanceClockTo has advanced the clock. advanceJobClocks subtracts it, so that no suspension of
+	// this machine is corrected twice.
 	lead time.Duration
 	// doubted means that clock is from a gate that has just restored the job, and may be wrong: see correctTiming.
 	doubted bool
@@ -42,11 +42,11 @@ func (m *Manager) correctTiming(j *job, ofWorker stats.Time) {
 	}
 }
 
-// catchUp advances job clocks by lost, the time for which this machine was suspended. before is the stamp of the last
-// heartbeat that was acknowledged before the suspension. Clocks that were read by later heartbeats are not changed:
-// those heartbeats may have reached the gate after the suspension, and a clock that is ahead would end its job too
-// early.
-func (m *Manager) catchUp(lost time.Duration, before core.Instant) {
+// advanceJobClocks advances job clocks by lost, the time for which this machine was suspended. before is the stamp of
+// the last heartbeat that was acknowledged before the suspension. Clocks that were read by later heartbeats are not
+// changed: those heartbeats may have reached the gate after the suspension, and a clock that is ahead would end its job
+// too early.
+func (m *Manager) advanceJobClocks(lost time.Duration, before core.Instant) {
 	for _, j := range m.jobs {
 		if t := j.timing.Load(); t != nil && t.stamp <= before {
 			known := min(lost, t.lead)
@@ -59,9 +59,9 @@ func (m *Manager) catchUp(lost time.Duration, before core.Instant) {
 // worker's load stops long before that, so an entry that is further ahead is wrong.
 const maxWorkerLead = time.Minute
 
-// followWorker moves the job's clock forward to the time of a worker's entry. This corrects for a suspension of this
+// advanceClockTo moves the job's clock forward to the time of a worker's entry. This corrects for a suspension of this
 // machine when the gate runs on it too, and so cannot reveal the suspension.
-func (j *job) followWorker(at stats.Time, now core.Instant) {
+func (j *job) advanceClockTo(at stats.Time, now core.Instant) {
 	t := j.timing.Load()
 	if t == nil {
 		return

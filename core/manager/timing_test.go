@@ -20,7 +20,7 @@ func TestANewManagerBelievesItsWorkersRatherThanARestartedGate(t *testing.T) {
 			s.sleep(time.Second)
 			adoption, ofGate := s.adoption(), stats.At(s.env.Wall()).Add(time.Hour)
 			adoption.Clock = jobclock.Reading{
-				Stamp: s.beatIn.Stamp, Earliest: ofGate, Latest: ofGate, Measured: isMeasured,
+				Stamp: s.lastHeartbeat.Stamp, Earliest: ofGate, Latest: ofGate, Measured: isMeasured,
 			}
 			s.adoptNow(adoption)
 			want := stats.At(s.env.Wall())
@@ -43,12 +43,12 @@ func TestASuspensionAdvancesOnlyTheClocksThatWereReadBeforeIt(t *testing.T) {
 	playExact(t, stage{pulse: jobclock.Pulse{Source: 1}}, func(r *check.Run, s *stage) {
 		dispatch := func(job string) {
 			d, now := dispatchOf(job, 1, 5), stats.At(s.env.Wall())
-			d.Clock = jobclock.Reading{Stamp: s.beatIn.Stamp, Earliest: now, Latest: now, Measured: true}
+			d.Clock = jobclock.Reading{Stamp: s.lastHeartbeat.Stamp, Earliest: now, Latest: now, Measured: true}
 			require.NoError(r, s.send(protocol.MethodDispatch, d))
 		}
 		ahead := func(job string) float64 {
-			clock := s.program.job(job).timing.Load().clock
-			return clock.TimeOf(job, s.program.env.Now()).Earliest.Sub(stats.At(s.env.Wall())).Seconds()
+			clock := s.underTest.job(job).timing.Load().clock
+			return clock.TimeOf(job, s.underTest.env.Now()).Earliest.Sub(stats.At(s.env.Wall())).Seconds()
 		}
 		s.sleep(2 * time.Second)
 		dispatch("before")

@@ -40,12 +40,12 @@ func rareHeartbeats(c *Config) {
 	c.Heartbeat, c.Suspected, c.Dead, c.RelayEvery = time.Minute, 5*time.Minute, 5*time.Minute, time.Second
 }
 
-// asleep plays a script against a manager that sleeps between events, because its heartbeats are rare. Its worker sends
-// only what the script says.
-func asleep(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
+// playIdle plays a script against a manager that sleeps between events, because its heartbeats are rare. Its worker
+// sends only what the script says.
+func playIdle(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	t.Helper()
 	change := set.configure
-	set.late, set.configure = true, func(c *Config) {
+	set.noWorker, set.configure = true, func(c *Config) {
 		rareHeartbeats(c)
 		if change != nil {
 			change(c)
@@ -58,7 +58,7 @@ func asleep(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 }
 
 func TestTheRelayDelayStartsAtTheFirstReportUnlessOneIsFinal(t *testing.T) {
-	asleep(t, stage{}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		for round := range 2 {
 			s.relays = nil
@@ -78,7 +78,7 @@ func TestTheRelayDelayStartsAtTheFirstReportUnlessOneIsFinal(t *testing.T) {
 
 // With its relayed reports, a manager tells the gate up to which window all workers have reported (Complete.Through).
 func TestCompleteThroughIsSentWhenItAdvances(t *testing.T) {
-	asleep(t, stage{}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		var hints [][]protocol.Complete
 		for _, k := range []int64{5, 5, 7} {
@@ -92,7 +92,7 @@ func TestCompleteThroughIsSentWhenItAdvances(t *testing.T) {
 
 func TestARelayWithAFinalEntryHasPriorityAndRelaysMayBeSplit(t *testing.T) {
 	seen := &roletest.Recorder{Taken: []string{"manager/one-report-a-relay"}}
-	asleep(t, stage{}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{}, func(r *check.Run, s *stage) {
 		m := &Manager{
 			env: seen.Wrap(s.env, func() time.Duration { return 0 }), config: DefaultConfig(),
 			relays: core.NewMailbox[outgoing](s.env.NewSignal(), 1), wakeGate: s.env.NewSignal(),
@@ -112,19 +112,19 @@ func TestARelayWithAFinalEntryHasPriorityAndRelaysMayBeSplit(t *testing.T) {
 }
 
 func TestAFullBufferRaisesTheLevelAtOnceAndDropsReports(t *testing.T) {
-	asleep(t, stage{configure: func(c *Config) { c.RelayBuffer = minRelayBuffer }}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{configure: func(c *Config) { c.RelayBuffer = minRelayBuffer }}, func(r *check.Run, s *stage) {
 		for range 2 {
 			s.notify(protocol.MethodReport, &protocol.Report{Entries: make([]stats.Entry, minRelayBuffer)})
 		}
 		s.sleep(moment)
-		require.Equal(r, backpressure.Reject, s.beatIn.Level)
+		require.Equal(r, backpressure.Reject, s.lastHeartbeat.Level)
 		require.Equal(r, []protocol.Marks{{Level: backpressure.Reject}}, s.marks)
-		require.Equal(r, counts{"reports_dropped": 1}, roletest.Counts(s.program.Counters()))
+		require.Equal(r, counts{"reports_dropped": 1}, roletest.Counts(s.underTest.Counters()))
 		require.Equal(r, []fact.Queue{{Name: "relay", Len: minRelayBuffer, Bound: minRelayBuffer, Refused: 1}},
 			roletest.Facts[fact.Queue](&s.seen))
 		s.sleep(time.Second)
 		require.Len(r, s.relays[0].Reports, 1)
-		require.Equal(r, backpressure.None, s.beatIn.Level)
+		require.Equal(r, backpressure.None, s.lastHeartbeat.Level)
 		require.Len(r, s.marks, 1, "workers learn of a lower level with their heartbeats")
 		require.Len(r, roletest.Facts[fact.Pressure](&s.seen), 2)
 	})
@@ -142,7 +142,7 @@ func TestWorkersGetTheBackpressureOfTheGateAndOfExtraFill(t *testing.T) {
 			{backpressure.Throttle, 0, backpressure.Throttle}, {unknown, 0, backpressure.Reject},
 			{backpressure.Throttle, 0.9, backpressure.Batch}, {backpressure.None, 0, backpressure.None},
 		} {
-			s.level, s.program.config.ExtraFill = c.gate, func() float64 { return c.fill }
+			s.level, s.underTest.config.ExtraFill = c.gate, func() float64 { return c.fill }
 			s.sleep(2 * time.Second)
 			require.Equal(r, c.want, s.heartbeat().Level)
 		}
@@ -151,7 +151,7 @@ func TestWorkersGetTheBackpressureOfTheGateAndOfExtraFill(t *testing.T) {
 
 func TestMarksGoToTheirWorkersInOneMessageEach(t *testing.T) {
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
-		s.second(1) // registers the worker "x"
+		s.addSecondWorker(1) // registers the worker "x"
 		marks := []protocol.Mark{
 			{Worker: "w", Incarnation: 1, Durable: 1}, {Worker: "w", Incarnation: 1, Durable: 2},
 			{Worker: "w", Incarnation: 2}, {Worker: "nobody"}, {Worker: "x", Incarnation: 7},
@@ -163,13 +163,13 @@ func TestMarksGoToTheirWorkersInOneMessageEach(t *testing.T) {
 }
 
 func TestWhatCannotBeSentIsCounted(t *testing.T) {
-	playExact(t, stage{late: true, configure: func(c *Config) { c.Gate = "nobody:1" }}, func(r *check.Run, s *stage) {
+	playExact(t, stage{noWorker: true, configure: func(c *Config) { c.Gate = "nobody:1" }}, func(r *check.Run, s *stage) {
 		s.register(1)
 		s.report(1, true)
-		s.program.members[0].address = "nobody:1"
+		s.underTest.members[0].address = "nobody:1"
 		s.notify(protocol.MethodGateMarks, &protocol.Marks{Marks: []protocol.Mark{{Worker: "w", Incarnation: 1}}})
 		s.sleep(5 * time.Second)
-		require.Equal(r, counts{"marks_unsent": 1, "relays_unsent": 1}, roletest.Counts(s.program.Counters()))
+		require.Equal(r, counts{"marks_unsent": 1, "relays_unsent": 1}, roletest.Counts(s.underTest.Counters()))
 	})
 }
 
@@ -181,71 +181,71 @@ func TestManagerFindsAndLogsTheGateThatResponds(t *testing.T) { // only p:1 exis
 }
 
 func TestTheGateLearnsAtOnceOfMoreCoresAndOfTheShutdown(t *testing.T) {
-	asleep(t, stage{}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{}, func(r *check.Run, s *stage) {
 		told := func() []uint32 {
 			s.sleep(moment)
-			return []uint32{s.beatIn.Cores, s.beatIn.Free}
+			return []uint32{s.lastHeartbeat.Cores, s.lastHeartbeat.Free}
 		}
 		require.Equal(r, []uint32{2, 2}, told())
 		s.start("j", 1)
 		require.Equal(r, []uint32{2, 2}, told(), "fewer free cores can wait")
-		all, free := s.program.Cores()
+		all, free := s.underTest.Cores()
 		require.Equal(r, []uint32{2, 1}, []uint32{all, free})
 		s.hello(protocol.WorkerHello{Worker: "x", Incarnation: 7, Cores: 3, Leaving: true})
 		require.Equal(r, []uint32{5, 1}, told())
-		require.Equal(r, counts{"live": 1, "leaving": 1}, roletest.Counts(s.program.Workers()))
+		require.Equal(r, counts{"live": 1, "leaving": 1}, roletest.Counts(s.underTest.Workers()))
 		s.ended("j") // the worker reports that the attempt has completed
 		require.Equal(r, []uint32{5, 2}, told())
 		s.start("k", 1)
 		s.manager.Stop()
 		s.sleep(moment)
-		require.True(r, s.beatIn.Leaving)
+		require.True(r, s.lastHeartbeat.Leaving)
 	})
 }
 
 func TestAManagerWakesByItselfToEndAndForgetAJobThatItsGateNeverEnds(t *testing.T) {
 	short := func(c *Config) { c.Retention = 10 * time.Second }
-	asleep(t, stage{configure: short}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{configure: short}, func(r *check.Run, s *stage) {
 		dispatch := dispatchOf("j", 2, 5)
 		dispatch.Deadline = 5 * time.Second
 		require.NoError(r, s.send(protocol.MethodDispatch, dispatch))
 		// giveUp is the time after a worker's last acknowledged heartbeat at which its attempts are given up.
-		s.sleep(s.program.config.giveUp() / 2)
+		s.sleep(s.underTest.config.giveUp() / 2)
 		s.heartbeat()
-		s.sleep(s.program.config.giveUp()/2 + dispatch.Deadline - moment)
+		s.sleep(s.underTest.config.giveUp()/2 + dispatch.Deadline - moment)
 		require.Empty(r, s.seen.Lines("WARN"))
 		s.sleep(2 * moment)
 		require.Equal(r, []string{"WARN job given up: its gate never ended it job=j"}, s.seen.Lines("WARN"))
-		require.EqualValues(r, 2, s.program.free.Load())
+		require.EqualValues(r, 2, s.underTest.free.Load())
 		s.sleep(10*time.Second - 2*moment)
-		require.Len(r, s.program.jobs, 1)
+		require.Len(r, s.underTest.jobs, 1)
 		s.sleep(2 * moment)
-		require.Empty(r, s.program.jobs)
+		require.Empty(r, s.underTest.jobs)
 		require.Equal(r, []fact.Forgotten{{Job: "j"}}, roletest.Facts[fact.Forgotten](&s.seen))
 	})
 }
 
 func TestAManagerWakesByItselfWhenAWorkerIsSilent(t *testing.T) {
 	set := stage{configure: func(c *Config) { c.Suspected, c.Dead = 70*time.Second, 80*time.Second }}
-	asleep(t, set, func(r *check.Run, s *stage) {
+	playIdle(t, set, func(r *check.Run, s *stage) {
 		s.sleep(70*time.Second + moment)
-		require.Equal(r, counts{"suspected": 1}, roletest.Counts(s.program.Workers()))
+		require.Equal(r, counts{"suspected": 1}, roletest.Counts(s.underTest.Workers()))
 		s.sleep(10 * time.Second)
-		require.Equal(r, counts{"lost": 1}, roletest.Counts(s.program.Workers()))
+		require.Equal(r, counts{"lost": 1}, roletest.Counts(s.underTest.Workers()))
 		s.heartbeat()
-		require.Equal(r, counts{"live": 1}, roletest.Counts(s.program.Workers()))
+		require.Equal(r, counts{"live": 1}, roletest.Counts(s.underTest.Workers()))
 	})
 }
 
 func TestAManagerWakesByItselfWhenThePlanOfAWaitingAttemptEnds(t *testing.T) {
 	// The gate's response to a close allows a successor (next), and says how much time of the plan is left.
-	asleep(t, stage{next: true, left: 5 * time.Second}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{next: true, left: 5 * time.Second}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Leaving: true})
-		s.cutOff()
+		s.reportCutOff()
 		s.sleep(5*time.Second - moment)
 		require.Empty(r, s.results)
-		require.Zero(r, s.program.members[0].held, "an attempt that waits has no cores")
+		require.Zero(r, s.underTest.members[0].held, "an attempt that waits has no cores")
 		s.sleep(3 * moment)
 		require.Len(r, s.results, 1)
 	})
@@ -254,34 +254,34 @@ func TestAManagerWakesByItselfWhenThePlanOfAWaitingAttemptEnds(t *testing.T) {
 // A worker that has lost its manager stops its load within giveUp of its last acknowledged heartbeat. Only then may a
 // successor start.
 func TestAManagerWakesByItselfWhenALostWorkerHasCertainlyStopped(t *testing.T) {
-	asleep(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{next: true, left: time.Hour}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
-		stopped := s.answered.Add(s.program.config.giveUp()) // answered: when that heartbeat was sent
+		stopped := s.answered.Add(s.underTest.config.giveUp()) // answered: when that heartbeat was sent
 		s.sleep(200 * time.Second)
 		s.register(2)
 		s.sleep(stopped.Add(time.Second).Sub(s.env.Now()))
-		require.InDelta(r, stopped.Sub(s.closed[0]), s.closes[0].MayRun, float64(moment))
-		require.InDelta(r, int64(stopped), int64(s.nextAt[0]), float64(moment))
+		require.InDelta(r, stopped.Sub(s.closeTimes[0]), s.closeRequests[0].MayRun, float64(moment))
+		require.InDelta(r, int64(stopped), int64(s.nextRequestAt[0]), float64(moment))
 	})
 }
 
 // The manager repeats its run request, whose response tells whether the attempt has ended.
 func TestManagerPollsTheWorkerOfAnEndedJob(t *testing.T) {
-	asleep(t, stage{}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Second)
 		s.endJob("j")
 		s.endJob("j")
-		s.sleep(s.program.config.RetryMost - moment) // RetryMost is the longest wait between two tries of a call.
+		s.sleep(s.underTest.config.RetryMost - moment) // RetryMost is the longest wait between two tries of a call.
 		require.Len(r, s.runs, 1)
-		s.sleep(3 * s.program.config.RetryMost)
+		s.sleep(3 * s.underTest.config.RetryMost)
 		require.Len(r, s.runs, 4)
 		require.Len(r, s.stops, 1)
 	})
 }
 
 func TestAStoppingManagerRelaysItsReportsAndDoesNotWaitForEndedShares(t *testing.T) {
-	asleep(t, stage{}, func(r *check.Run, s *stage) {
+	playIdle(t, stage{}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("j", 1, 5)
 		require.NoError(r, err)
 		s.endJob("j")
@@ -290,7 +290,7 @@ func TestAStoppingManagerRelaysItsReportsAndDoesNotWaitForEndedShares(t *testing
 		s.manager.Stop()
 		s.sleep(moment)
 		require.Len(r, s.relays, 1)
-		require.Contains(r, [][]string{{"reports", ""}, {"reports", "the gate", ""}}, s.waits)
+		require.Contains(r, [][]string{{"reports", ""}, {"reports", "the gate", ""}}, s.shutdownWaits)
 	})
 }
 
@@ -349,9 +349,9 @@ func TestASuccessorGetsThePlanWithWhichTheGateHasOpenedIt(t *testing.T) {
 		s.start("j", 1)
 		// Stamp is the send time of the worker's heartbeat. The manager returns it in its run requests.
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Stamp: 77})
-		s.cutOff()
+		s.reportCutOff()
 		s.sleep(2 * moment)
-		require.Equal(r, handover.Reason("CUT OFF"), s.closes[0].Reason)
+		require.Equal(r, handover.Reason("CUT OFF"), s.closeRequests[0].Reason)
 		last := s.runs[len(s.runs)-1]
 		require.Equal(r, pause, last.Plan.Changes)
 		require.Equal(r, []uint64{2, 9, 77}, []uint64{uint64(last.Stream.Attempt), last.Ahead, last.Stamp})
@@ -365,7 +365,7 @@ func TestRareBranchesChangeWhenAndWhatIsRelayed(t *testing.T) {
 	} {
 		set := stage{configure: func(c *Config) { c.RelayEvery = 100 * time.Millisecond }}
 		set.seen.Taken = []string{branch} // the rare branches that the manager takes
-		asleep(t, set, func(r *check.Run, s *stage) {
+		playIdle(t, set, func(r *check.Run, s *stage) {
 			s.start("j", 1)
 			s.report(5, false)
 			s.sleep(want)
@@ -377,7 +377,7 @@ func TestRareBranchesChangeWhenAndWhatIsRelayed(t *testing.T) {
 }
 
 func TestAManagerPausesBetweenRegistrationsThatFail(t *testing.T) {
-	set := stage{late: true, unanswered: true, configure: func(c *Config) { c.Heartbeat = 100 * time.Millisecond }}
+	set := stage{noWorker: true, ignoresHello: true, configure: func(c *Config) { c.Heartbeat = 100 * time.Millisecond }}
 	playExact(t, set, func(r *check.Run, s *stage) {
 		s.sleep(time.Minute)
 		require.InDelta(r, 22, s.registrations, 6, "each takes up to 2 s, and a pause of about 1 s follows")

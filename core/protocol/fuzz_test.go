@@ -15,7 +15,7 @@ func FuzzDecode(f *testing.F) {
 	for i, m := range messages() {
 		f.Add(uint8(i), []byte{})
 		next := uint64(i)
-		fill(reflect.ValueOf(m).Elem(), &next)
+		fillFields(reflect.ValueOf(m).Elem(), &next)
 		encoded := wire.Marshal(m)
 		f.Add(uint8(i), encoded)
 		for _, data := range need.Mutations(need.Of(0, 200), encoded) { // 200 mutations, or none in a quick run

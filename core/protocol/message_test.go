@@ -30,8 +30,8 @@ func messages() []wire.Message {
 	}
 }
 
-// fill sets every field of a message to a different value that is not zero.
-func fill(v reflect.Value, next *uint64) {
+// fillFields sets every field of a message to a different value that is not zero.
+func fillFields(v reflect.Value, next *uint64) {
 	*next++
 	switch x := v.Addr().Interface().(type) {
 	case *stats.Sketch:
@@ -54,17 +54,17 @@ func fill(v reflect.Value, next *uint64) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem(), next)
+		fillFields(v.Elem(), next)
 	case reflect.Struct:
 		fillExcept(v, next)
 	case reflect.Array:
 		for i := range v.Len() {
-			fill(v.Index(i), next)
+			fillFields(v.Index(i), next)
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
 		for i := range 2 {
-			fill(v.Index(i), next)
+			fillFields(v.Index(i), next)
 		}
 	case reflect.String:
 		v.SetString("text" + string(rune('a'+*next%26)))
@@ -84,7 +84,7 @@ func fill(v reflect.Value, next *uint64) {
 func fillExcept(v reflect.Value, next *uint64, names ...string) {
 	for i := range v.NumField() {
 		if !slices.Contains(names, v.Type().Field(i).Name) {
-			fill(v.Field(i), next)
+			fillFields(v.Field(i), next)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestEveryFieldOfEveryMessageSurvivesTheWire(t *testing.T) {
 		kind := reflect.TypeOf(m).Elem()
 		t.Run(kind.Name(), func(t *testing.T) {
 			next := uint64(0)
-			fill(reflect.ValueOf(m).Elem(), &next)
+			fillFields(reflect.ValueOf(m).Elem(), &next)
 			encoded := wire.Marshal(m)
 			back := reflect.New(kind).Interface().(wire.Message)
 			require.NoError(t, wire.Unmarshal(encoded, back))

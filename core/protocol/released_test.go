@@ -110,7 +110,7 @@ func recordMessages(t *testing.T) {
 	var lines bytes.Buffer
 	for _, m := range messages() {
 		next := uint64(0)
-		fill(reflect.ValueOf(m).Elem(), &next)
+		fillFields(reflect.ValueOf(m).Elem(), &next)
 		fields, err := json.Marshal(m)
 		require.NoError(t, err)
 		require.NoError(t, json.NewEncoder(&lines).Encode(recorded{

@@ -24,7 +24,7 @@ func TestLateReplyNeverAnswersTheNextCall(t *testing.T) {
 		})
 		a := w.AddNode("a", func(core.Env) {})
 		w.Workload(a, "calls", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{}, nil)
 			callers := core.NewGroup(env, env.Context())
 			for caller := range byte(4) {
@@ -96,7 +96,7 @@ func TestDuplicatedReplyAnswersOneCall(t *testing.T) {
 			})
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serveOn(env, "udp", rpc.Config{}, nil)
 			for i := range byte(10) {
 				body := []byte{5, i}
@@ -124,7 +124,7 @@ func TestReplyMustComeFromTheNodeThatWasAsked(t *testing.T) {
 		})
 		c := w.AddNode("c", func(core.Env) {})
 		w.Workload(w.AddNode("b", func(core.Env) {}), "ask", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			b := listen(env)
 			b.send("a:1", packet{ID: 1, Timeout: time.Second, Method: "ask"})
 			_, _, back := b.recv()
@@ -146,7 +146,7 @@ func TestCallsInFlightAreBounded(t *testing.T) {
 			serve(env, rpc.Config{}, func(n *rpc.Node) { n.Handle("echo", echo(env)) })
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{CallsOut: 2}, nil)
 			g := core.NewGroup(env, env.Context())
 			for _, name := range []string{"one", "two"} {
@@ -177,7 +177,7 @@ func TestErrorSaysWhetherTheRequestMayHaveArrived(t *testing.T) {
 	simulate(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("silent", func(env core.Env) { listen(env) })
 		w.Workload(w.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{Timeout: time.Second}, nil)
 			ended, cancel := env.WithCancel(env.Context())
 			cancel()
@@ -219,7 +219,7 @@ func TestDeadlineAppliesWhileDialling(t *testing.T) {
 		w.AddNode("b", func(env core.Env) { listen(env) })
 		w.Partition([]string{"a"}, []string{"b"})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{Timeout: 500 * ms}, nil)
 			before := env.Now()
 			_, err := n.Call(env.Context(), "b:1", core.Normal, "m", nil)
@@ -234,7 +234,7 @@ func TestPendingCallsFailWhenServeReturns(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("silent", func(env core.Env) { listen(env) })
 		w.Workload(w.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			endpoint := must(env.Listen("tcp", ":1"))
 			n := must(rpc.New(env, endpoint, rpc.Config{}))
 			g := core.NewGroup(env, env.Context())

@@ -70,9 +70,9 @@ func (cs *calls) begin(to core.Address) (*call, error) {
 type match uint8
 
 const (
-	matched match = iota
-	late          // no call waits for it
-	strange       // the reply is from another peer than the call was sent to
+	matched     match = iota
+	late              // no call waits for it
+	wrongSender       // the reply is from another peer than the call was sent to
 )
 
 // answer passes a reply to the call that waits for it. The signal may be notified after that call has ended, and
@@ -91,7 +91,7 @@ func (cs *calls) answer(from, sender core.Address, f *frame) match {
 	}
 	if !mayAnswer(from, sender, c.to) {
 		cs.mu.Unlock()
-		return strange
+		return wrongSender
 	}
 	c.done, c.got.frame = true, *f
 	cs.mu.Unlock()

@@ -40,7 +40,7 @@ func TestTraceDescribesRequestsAndResponses(t *testing.T) {
 		})
 	})
 	world.Workload(world.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
-		runToEnd(env)
+		waitForBoot(env)
 		a := serve(env, rpc.Config{}, nil)
 		for _, name := range []string{"Ada", "", "Bob"} {
 			_, _ = rpc.Call[Greeting](env.Context(), a, "b:1", core.Normal, "greet", &Name{name})

@@ -32,20 +32,20 @@ func FuzzMessage(f *testing.F) {
 		w := sim.NewWorld(sim.Config{})
 		w.AddNode("b", func(env core.Env) {
 			serve(env, rpc.Config{}, func(n *rpc.Node) {
-				n.Handle("echo", same)
+				n.Handle("echo", returnBody)
 				rpc.Handle(n, "name", func(_ context.Context, _ core.Address, in *name) (*name, error) {
 					return in, nil
 				})
 			})
 		})
 		w.Workload(w.AddNode("c", func(core.Env) {}), "fuzz", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			m := core.Message{Class: core.Normal, Body: message}
 			assert.NoError(t, listen(env).endpoint.Send(env.Context(), "b:1", m))
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
-			runToEnd(env)
+			waitForBoot(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{}, nil)
 			got, err := n.Call(env.Context(), "b:1", core.Normal, "echo", []byte{7})
 			assert.NoError(t, err)

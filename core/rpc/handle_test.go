@@ -50,7 +50,7 @@ func TestDeadlineTravelsOnAsTheTimeThatIsLeft(t *testing.T) {
 			})
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env) // waits 500 ms, in which all nodes boot
+			waitForBoot(env) // waits 500 ms, in which all nodes boot
 			n := serve(env, rpc.Config{}, nil)
 			ctx, cancel := rpc.WithTimeout(env, env.Context(), 2*time.Second)
 			defer cancel()
@@ -61,7 +61,7 @@ func TestDeadlineTravelsOnAsTheTimeThatIsLeft(t *testing.T) {
 			took := env.Now().Sub(before)
 			assert.ErrorIs(t, err, context.DeadlineExceeded)
 			assert.Equal(t, 2*time.Second, took, "an inner timeout does not extend the outer one")
-			runToEnd(env)
+			waitForBoot(env)
 			assert.LessOrEqual(t, middle.left, 2*time.Second)
 			assert.Greater(t, middle.left, 1500*ms)
 			assert.LessOrEqual(t, last.left, 1700*ms)
@@ -89,7 +89,7 @@ func TestCancellationRacesTheReply(t *testing.T) {
 			})
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{}, nil)
 			for i := range byte(10) {
 				ctx, cancel := env.WithCancel(env.Context())
@@ -109,7 +109,7 @@ func TestCancellationRacesTheReply(t *testing.T) {
 					assert.Less(t, env.Now().Sub(end), 250*ms, "only stalls may delay the return")
 					cancelled++
 				}
-				runToEnd(env) // CallsIn is 1: the handler must have ended before the next call
+				waitForBoot(env) // CallsIn is 1: the handler must have ended before the next call
 			}
 			assert.LessOrEqual(t, n.Counters().LateReplies, uint64(10-received), "a cancelled handler has replied")
 			assert.Zero(t, b.Counters().Busy)
@@ -131,13 +131,13 @@ func TestCancellationReachesTheHandler(t *testing.T) {
 			})
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{Timeout: time.Minute}, nil)
 			ctx, cancel := env.WithTimeout(env.Context(), time.Second)
 			defer cancel()
 			_, err := n.Call(ctx, "b:1", core.Normal, "work", nil)
 			assert.ErrorIs(t, err, context.DeadlineExceeded)
-			runToEnd(env)
+			waitForBoot(env)
 			assert.ErrorIs(t, ended, context.Canceled)
 			assert.Zero(t, n.Counters(), "the handler of a cancelled request answered")
 		})
@@ -150,7 +150,7 @@ func TestTasksThatSendCancellationsAreBounded(t *testing.T) {
 		w.AddNode("b", func(env core.Env) { listen(env) })
 		w.AddNode("c", func(env core.Env) { listen(env) })
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{CallsOut: 1}, nil)
 			giveUp := func(to core.Address, meanwhile func()) {
 				ctx, cancel := env.WithCancel(env.Context())
@@ -193,7 +193,7 @@ func TestHandlersContextLastsAsLongAsTheHandlerButNoLongerThanAnHour(t *testing.
 			})
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			ctx, cancel := rpc.WithTimeout(env, env.Context(), core.Forever)
 			defer cancel()
 			_, err := serve(env, rpc.Config{}, nil).Call(ctx, "b:1", core.Normal, "keep", nil)
@@ -224,11 +224,11 @@ func TestHandlersEndWhenServeEnds(t *testing.T) {
 				})
 				ctx, cancel := env.WithCancel(env.Context())
 				env.Go("end", func() {
-					runToEnd(env)
+					waitForBoot(env)
 					end(endpoint, cancel)
 				})
 				assert.ErrorIs(t, n.Serve(ctx), want)
-				runToEnd(env)
+				waitForBoot(env)
 				assert.True(t, ended.IsOpen())
 				before := env.Now()
 				_, err := n.Call(env.Context(), "a", core.Normal, "m", nil) // its reply could not be received
@@ -288,7 +288,7 @@ func TestInlineHandlerSeesMessagesInOrderAndMayAnswerLater(t *testing.T) {
 			})
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{}, nil)
 			var want []byte
 			for i := range byte(20) {
@@ -304,7 +304,7 @@ func TestInlineHandlerSeesMessagesInOrderAndMayAnswerLater(t *testing.T) {
 				})
 			}
 			assert.NoError(t, g.Wait())
-			runToEnd(env)
+			waitForBoot(env)
 			assert.Equal(t, want, notes)
 			assert.Equal(t, rpc.Counters{LateReplies: 2}, n.Counters(), "only the duplicate replies are late")
 		})
@@ -329,7 +329,7 @@ func TestAResponderKnowsTheCallerByItsCertificate(t *testing.T) {
 				node.SetIdentity(peer.Name, peer.Role)
 			}
 			w.Workload(node, "call", func(env core.Env) {
-				runToEnd(env)
+				waitForBoot(env)
 				n := serve(env, rpc.Config{}, nil)
 				_, err := n.Call(env.Context(), "server:1", core.Normal, "who", []byte(name))
 				assert.NoError(t, err)

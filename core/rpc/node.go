@@ -55,7 +55,7 @@ func New(env core.Env, endpoint core.Endpoint, config Config) (*Node, error) {
 	n.calls.start(env, n.config.CallsOut)
 	n.requests.start(n.config.CallsIn)
 	if config.Preloads {
-		n.methods[methodPreload] = &method{name: methodPreload, inline: n.takePiece}
+		n.methods[methodPreload] = &method{name: methodPreload, inline: n.handlePiece}
 	}
 	if r, is := env.(reporter); is { // The simulator's Env is a reporter: it describes messages in its reports.
 		r.DescribeMessages(new(describer).describe)
@@ -136,7 +136,7 @@ func (n *Node) receive(ctx context.Context, from core.Address, message core.Mess
 		switch n.calls.answer(from, sender, f) {
 		case late:
 			n.counters.lateReplies.Add(1)
-		case strange: // the reply is from another peer than the one that was called
+		case wrongSender: // the reply is from another peer than the one that was called
 			n.counters.strangeReply.Add(1)
 		case matched:
 		}

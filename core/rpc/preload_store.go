@@ -85,8 +85,8 @@ func (s *partStore) trim(now core.Instant) {
 	}
 }
 
-// takePiece is the handler of methodPreload.
-func (n *Node) takePiece(_ core.Address, body []byte, r Responder) {
+// handlePiece is the handler of methodPreload.
+func (n *Node) handlePiece(_ core.Address, body []byte, r Responder) {
 	var p piece
 	if err := n.coders.decode(body, &p); err != nil || len(p.digest) != sha256.Size ||
 		p.offset > core.DefaultMessageLimit || len(p.data) > maxPiece {

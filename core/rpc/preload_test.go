@@ -66,7 +66,7 @@ func overUplink(t *testing.T, server rpc.Config, test func(*uplink)) {
 	})
 	client := w.AddNode("client", func(env core.Env) { u.env, u.node = env, serve(env, rpc.Config{}, nil) })
 	w.Workload(client, "test", func(env core.Env) {
-		runToEnd(env)
+		waitForBoot(env)
 		test(u)
 		ran = true
 	})

@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// pair runs a caller against one serving node, "b:1", that has booted.
-func pair(t *testing.T, config rpc.Config, register func(env core.Env, b *rpc.Node),
+// runClientAndServer runs a caller against one serving node, "b:1", that has booted.
+func runClientAndServer(t *testing.T, config rpc.Config, register func(env core.Env, b *rpc.Node),
 	call func(t assert.TestingT, env core.Env, a, b *rpc.Node)) {
 	t.Helper()
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
@@ -27,7 +27,7 @@ func pair(t *testing.T, config rpc.Config, register func(env core.Env, b *rpc.No
 			b = serve(env, config, func(n *rpc.Node) { register(env, n) })
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "calls", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			call(t, env, serve(env, rpc.Config{}, nil), b)
 		})
 	})
@@ -67,7 +67,7 @@ func TestHandlersErrorReachesTheCaller(t *testing.T) {
 		},
 		"endless": {errors.New(strings.Repeat("x", 5000)), rpc.Internal, strings.Repeat("x", 1024), false},
 	}
-	pair(t, rpc.Config{}, func(_ core.Env, b *rpc.Node) {
+	runClientAndServer(t, rpc.Config{}, func(_ core.Env, b *rpc.Node) {
 		b.Handle("fail", func(_ context.Context, _ core.Address, body []byte) ([]byte, error) {
 			return nil, cases[string(body)].err
 		})
@@ -96,7 +96,7 @@ func TestARefusalSaysWhenToTryAgain(t *testing.T) {
 		"soon": {rpc.Busy, 3 * time.Second, 3 * time.Second}, "much later": {rpc.Busy, time.Hour, time.Minute},
 		"never": {rpc.Invalid, time.Second, 0},
 	}
-	pair(t, rpc.Config{}, func(_ core.Env, b *rpc.Node) {
+	runClientAndServer(t, rpc.Config{}, func(_ core.Env, b *rpc.Node) {
 		b.Handle("fail", func(_ context.Context, _ core.Address, body []byte) ([]byte, error) {
 			return nil, &rpc.RemoteError{Code: cases[string(body)].code, RetryAfter: cases[string(body)].wait}
 		})
@@ -118,12 +118,12 @@ func TestARefusalSaysWhenToTryAgain(t *testing.T) {
 
 func TestUnknownMethodIsAnsweredAtOnce(t *testing.T) {
 	none := func(core.Env, *rpc.Node) {}
-	pair(t, rpc.Config{}, none, func(t assert.TestingT, env core.Env, a, b *rpc.Node) {
+	runClientAndServer(t, rpc.Config{}, none, func(t assert.TestingT, env core.Env, a, b *rpc.Node) {
 		_, err := a.Call(env.Context(), "b:1", core.Normal, "nothing", nil)
 		assert.ErrorIs(t, err, rpc.UnknownMethod)
 		assert.ErrorIs(t, err, core.ErrDefinite)
 		assert.NoError(t, a.Notify(env.Context(), "b:1", core.Normal, "nothing", nil))
-		runToEnd(env)
+		waitForBoot(env)
 		assert.Equal(t, rpc.Counters{UnknownMethod: 2}, b.Counters())
 		assert.Zero(t, a.Counters(), "a notification was answered")
 	})
@@ -131,7 +131,7 @@ func TestUnknownMethodIsAnsweredAtOnce(t *testing.T) {
 
 func TestRequestsOverTheLimitAreRefusedAtOnce(t *testing.T) {
 	notified := 0
-	pair(t, rpc.Config{CallsIn: 2}, func(env core.Env, b *rpc.Node) {
+	runClientAndServer(t, rpc.Config{CallsIn: 2}, func(env core.Env, b *rpc.Node) {
 		b.Handle("echo", echo(env))
 		b.Handle("note", func(context.Context, core.Address, []byte) ([]byte, error) {
 			notified++
@@ -156,7 +156,7 @@ func TestRequestsOverTheLimitAreRefusedAtOnce(t *testing.T) {
 		assert.Zero(t, notified)
 		for range 3 { // slots are free again, also the slots of notifications
 			assert.NoError(t, a.Notify(env.Context(), "b:1", core.Normal, "note", nil))
-			runToEnd(env)
+			waitForBoot(env)
 		}
 		assert.Equal(t, 3, notified)
 		_, err = a.Call(env.Context(), "b:1", core.Normal, "echo", []byte{0})
@@ -165,10 +165,10 @@ func TestRequestsOverTheLimitAreRefusedAtOnce(t *testing.T) {
 }
 
 func TestMalformedMessagesAreCountedAndDropped(t *testing.T) {
-	pair(t, rpc.Config{}, func(env core.Env, b *rpc.Node) {
+	runClientAndServer(t, rpc.Config{}, func(env core.Env, b *rpc.Node) {
 		b.Handle("echo", echo(env))
 	}, func(t assert.TestingT, env core.Env, a, b *rpc.Node) {
-		r := raw{env, must(env.Listen("tcp", ":2"))}
+		r := rawPeer{env, must(env.Listen("tcp", ":2"))}
 		bad := []packet{
 			{},
 			{Method: "echo"},
@@ -185,11 +185,11 @@ func TestMalformedMessagesAreCountedAndDropped(t *testing.T) {
 		}
 		garbage := core.Message{Body: []byte{0xff}}
 		assert.NoError(t, r.endpoint.Send(env.Context(), "b:1", garbage))
-		runToEnd(env)
+		waitForBoot(env)
 		r.send("b:1", packet{Kind: reply, ID: 1<<64 - 1})
 		r.send("b:1", packet{Kind: reply, ID: 1 << 16})
 		r.send("b:1", packet{Kind: cancellation, ID: 1})
-		runToEnd(env)
+		waitForBoot(env)
 		assert.Equal(t, rpc.Counters{Malformed: uint64(len(bad)) + 1, LateReplies: 2}, b.Counters())
 		_, err := a.Call(env.Context(), "b:1", core.Normal, "echo", []byte{0})
 		assert.NoError(t, err)
@@ -202,7 +202,7 @@ func TestReplyAndCancellationHaveTheClassOfTheRequest(t *testing.T) {
 			serve(env, rpc.Config{}, func(n *rpc.Node) { n.Handle("echo", echo(env)) })
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "raw", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			r := listen(env)
 			for class := range core.ClassCount {
 				for _, method := range []string{"echo", "unknown"} {
@@ -217,9 +217,9 @@ func TestReplyAndCancellationHaveTheClassOfTheRequest(t *testing.T) {
 			}
 		})
 		w.Workload(w.AddNode("c", func(core.Env) {}), "cancel", func(env core.Env) {
-			runToEnd(env)
-			runToEnd(env)
-			runToEnd(env)
+			waitForBoot(env)
+			waitForBoot(env)
+			waitForBoot(env)
 			n := serve(env, rpc.Config{}, nil)
 			ctx, cancel := env.WithTimeout(env.Context(), 300*ms)
 			defer cancel()
@@ -249,7 +249,7 @@ func TestRegisteringAHandlerWronglyPanics(t *testing.T) {
 			assert.Panics(t, func() { n.HandleInline("", nil) }, "no name")
 			assert.Panics(t, func() { n.Handle(strings.Repeat("m", 65), nil) }, "a name too long")
 			env.Go("rpc", func() { _ = n.Serve(env.Context()) })
-			runToEnd(env)
+			waitForBoot(env)
 			assert.Panics(t, func() { n.Handle("late", nil) }, "while serving")
 			assert.Panics(t, func() { _ = n.Serve(env.Context()) }, "a second receiving task")
 		})
@@ -291,7 +291,7 @@ func TestAnswersAndCallsReachTheProcessThatAsked(t *testing.T) {
 				n := serve(env, rpc.Config{}, func(n *rpc.Node) {
 					n.HandleInline("self", func(_ core.Address, _ []byte, r rpc.Responder) { r.Answer([]byte(name)) })
 				})
-				runToEnd(env)
+				waitForBoot(env)
 				for range 10 {
 					got, err := n.Call(env.Context(), "server:1", core.Normal, "who", []byte(name))
 					assert.NoError(t, err)

@@ -73,8 +73,8 @@ func serveOn(env core.Env, network string, config rpc.Config, register func(n *r
 	return n
 }
 
-// runToEnd sleeps long enough for every node to boot, even if its tasks stall.
-func runToEnd(env core.Env) { _ = env.Sleep(env.Context(), 500*ms) }
+// waitForBoot sleeps long enough for every node to boot, even if its tasks stall.
+func waitForBoot(env core.Env) { _ = env.Sleep(env.Context(), 500*ms) }
 
 func must[T any](v T, err error) T {
 	if err != nil {
@@ -92,8 +92,8 @@ func echo(env core.Env) rpc.Handler {
 	}
 }
 
-// raw is a node without rpc, to inspect frames and to send frames that no Node would send.
-type raw struct {
+// rawPeer is a node without rpc, to inspect frames and to send frames that no Node would send.
+type rawPeer struct {
 	env      core.Env
 	endpoint core.Endpoint
 }
@@ -130,9 +130,9 @@ const (
 // wireBytes returns an encoded packet.
 func wireBytes(p packet) []byte { return wire.Marshal(&p) }
 
-func listen(env core.Env) raw { return raw{env, must(env.Listen("tcp", ":1"))} }
+func listen(env core.Env) rawPeer { return rawPeer{env, must(env.Listen("tcp", ":1"))} }
 
-func (r raw) send(to core.Address, p packet) {
+func (r rawPeer) send(to core.Address, p packet) {
 	m := core.Message{Class: core.Normal, Body: wireBytes(p)}
 	if err := r.endpoint.Send(r.env.Context(), to, m); err != nil {
 		panic(err)
@@ -140,7 +140,7 @@ func (r raw) send(to core.Address, p packet) {
 }
 
 // recv returns a nil packet when nothing arrives within a second.
-func (r raw) recv() (core.Address, core.Class, *packet) {
+func (r rawPeer) recv() (core.Address, core.Class, *packet) {
 	ctx, cancel := r.env.WithTimeout(r.env.Context(), time.Second)
 	defer cancel()
 	from, m, err := r.endpoint.Recv(ctx)

@@ -15,14 +15,14 @@ import (
 // waiting is an endpoint whose Send first waits for the duration in the field patience, or until its context ends.
 type waiting struct {
 	core.Endpoint
-	env      core.Env
-	patience time.Duration
-	last     context.Context // the context of the latest Send
+	env       core.Env
+	sendDelay time.Duration
+	last      context.Context // the context of the latest Send
 }
 
 func (w *waiting) Send(ctx context.Context, to core.Address, m core.Message) error {
 	w.last = ctx
-	if err := w.env.NewSignal().Wait(ctx, w.patience); err != core.ErrElapsed {
+	if err := w.env.NewSignal().Wait(ctx, w.sendDelay); err != core.ErrElapsed {
 		return &core.SendError{To: to, Definite: true, Cause: err}
 	}
 	return w.Endpoint.Send(ctx, to, m)
@@ -31,10 +31,10 @@ func (w *waiting) Send(ctx context.Context, to core.Address, m core.Message) err
 func TestSendEndsAtTheCallsTimeoutAndLeaksNoTimer(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("b", func(env core.Env) {
-			serve(env, rpc.Config{}, func(n *rpc.Node) { n.Handle("echo", same) })
+			serve(env, rpc.Config{}, func(n *rpc.Node) { n.Handle("echo", returnBody) })
 		})
 		w.Workload(w.AddNode("a", func(core.Env) {}), "call", func(env core.Env) {
-			runToEnd(env)
+			waitForBoot(env)
 			e := &waiting{Endpoint: must(env.Listen("tcp", ":1")), env: env}
 			n := must(rpc.New(env, e, rpc.Config{Timeout: time.Second}))
 			env.Go("rpc", func() { _ = n.Serve(env.Context()) })
@@ -44,7 +44,7 @@ func TestSendEndsAtTheCallsTimeoutAndLeaksNoTimer(t *testing.T) {
 				return env.Now().Sub(before), err
 			}
 
-			e.patience = core.Forever
+			e.sendDelay = core.Forever
 			took, err := call(env.Context())
 			assert.ErrorIs(t, err, context.DeadlineExceeded)
 			assert.ErrorIs(t, err, core.ErrDefinite)
@@ -56,7 +56,7 @@ func TestSendEndsAtTheCallsTimeoutAndLeaksNoTimer(t *testing.T) {
 			assert.ErrorIs(t, err, context.DeadlineExceeded)
 			assert.Equal(t, 300*ms, took, "the caller's own context ends it earlier")
 
-			e.patience = 500 * ms
+			e.sendDelay = 500 * ms
 			_, err = call(env.Context())
 			assert.NoError(t, err)
 			assert.ErrorIs(t, e.last.Err(), context.Canceled, "the timer of the context of Send has leaked")

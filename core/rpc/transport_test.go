@@ -44,7 +44,7 @@ func (r real) serve(name string, register func(n *rpc.Node)) *rpc.Node {
 func TestConcurrentCallsOverTCPGetTheirOwnReplies(t *testing.T) {
 	nodes := transportPair(t)
 	b := nodes.serve("b", func(n *rpc.Node) {
-		n.Handle("task", same)
+		n.Handle("task", returnBody)
 		n.HandleInline("inline", func(_ core.Address, body []byte, r rpc.Responder) { r.Answer(body) })
 	})
 	a := nodes.serve("a", nil)
@@ -68,14 +68,14 @@ func TestConcurrentCallsOverTCPGetTheirOwnReplies(t *testing.T) {
 	require.Zero(t, b.Counters())
 }
 
-// same is a handler that returns the body of its request.
-func same(_ context.Context, _ core.Address, body []byte) ([]byte, error) { return body, nil }
+// returnBody is a handler that returns the body of its request.
+func returnBody(_ context.Context, _ core.Address, body []byte) ([]byte, error) { return body, nil }
 
 // benchmark makes 100-byte calls from the given number of concurrent callers.
 func benchmark(b *testing.B, callers int, method string) {
 	nodes := transportPair(b)
 	server := nodes.serve("b", func(n *rpc.Node) {
-		n.Handle("task", same)
+		n.Handle("task", returnBody)
 		n.HandleInline("inline", func(_ core.Address, body []byte, r rpc.Responder) { r.Answer(body) })
 	})
 	client := nodes.serve("a", nil)

@@ -21,7 +21,7 @@ func (m *length) Fields(c *wire.Coder) { c.Uint64(1, &m.N) }
 
 func TestTypedCallsCarryMessages(t *testing.T) {
 	var noted []string
-	pair(t, rpc.Config{}, func(_ core.Env, b *rpc.Node) {
+	runClientAndServer(t, rpc.Config{}, func(_ core.Env, b *rpc.Node) {
 		noted = nil
 		rpc.Handle(b, "length", func(_ context.Context, _ core.Address, in *name) (*length, error) {
 			if in.Text == "" {
@@ -63,7 +63,7 @@ func TestTypedCallsCarryMessages(t *testing.T) {
 
 		noted = nil
 		assert.NoError(t, rpc.Notify(env.Context(), a, "b:1", core.Low, "inline", &name{"Bob"}))
-		runToEnd(env)
+		waitForBoot(env)
 		assert.Equal(t, []string{"Bob"}, noted)
 		assert.Zero(t, a.Counters().LateReplies)
 	})

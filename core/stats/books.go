@@ -72,14 +72,14 @@ func (c *Collector) Books() Books {
 func (s *stream) account() Account {
 	a := Account{
 		Stream: s.id, Source: s.source, Last: s.next - 1, Applied: s.cumulative, Position: s.position,
-		Final: s.final, Closed: s.closed, RefusedEntries: s.refusals, Answered: s.answered,
-		Covered: s.covered, Expected: s.expected(), Merged: s.merged,
+		Final: s.final, Closed: s.closed, RefusedEntries: s.refusals, Answered: s.hasStatement,
+		Covered: s.windowCount, Expected: s.expected(), Merged: s.merged,
 	}
 	if s.broken != nil {
 		a.Broken = s.broken.Error()
 	}
 	switch {
-	case s.answered:
+	case s.hasStatement:
 		a.Refused, _ = s.statement.Sub(s.cumulative) // the statement has the worker's total counts
 	case s.closed && !s.final:
 		// s.due counts the arrivals that were due before the worker had certainly stopped.

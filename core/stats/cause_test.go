@@ -136,7 +136,7 @@ func TestCausesOfANewerVersionAreLeftOut(t *testing.T) {
 
 func TestEntriesMayLackCauses(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	require.Equal(t, Applied, c.Apply(s.report(0, 3), testSource, at(0)).Result)
 	e := s.report(0, 2)
 	e.Causes = Causes{{OK, 200, "", 2, ""}}

@@ -45,23 +45,23 @@ type Collector struct {
 	now           Time
 	closedThrough int64 // every window up to here is closed, whether it exists or not
 	oldest        int64 // a window before this one is too old
-	farthest      int64 // a window after this one is too far ahead
+	maxWindow     int64 // a window after this one is too far ahead
 	ended         bool
 
 	held           []heldWindow // the windows in memory, ascending
-	open           int          // held[open:] are the open windows
+	firstOpen      int          // held[open:] are the open windows
 	pending        []*window    // closed, and changed since they were last taken
 	droppedThrough int64        // no window up to here can be opened any more
 
-	total   Counts                    // everything applied
-	planned uint64                    // total plus what workers of closed streams counted beyond it; fits in 64 bits
-	outside [UnwindowedReasons]Counts // unwindowed counts, by reason
-	late    uint64                    // the number of late entries
-	lag     Sketch                    // how late the late entries were
-	results [Results]uint64           // how often Apply has had each Result
-	evicted uint64                    // how often a window was dropped, or not opened, because too many were held
-	failed  int                       // bytes of the examples of failures in all groups
-	changed []*stream                 // streams whose counts have changed since the last TakeSlots
+	total        Counts                    // everything applied
+	planned      uint64                    // total plus what workers of closed streams counted beyond it; fits in 64 bits
+	outside      [UnwindowedReasons]Counts // unwindowed counts, by reason
+	late         uint64                    // the number of late entries
+	lag          Sketch                    // how late the late entries were
+	results      [Results]uint64           // how often Apply has had each Result
+	evicted      uint64                    // how often a window was dropped, or not opened, because too many were held
+	failureBytes int                       // bytes of the examples of failures in all groups
+	changed      []*stream                 // streams whose counts have changed since the last TakeSlots
 }
 
 // shard is a stream without its attempt.
@@ -86,10 +86,10 @@ type group struct {
 
 // datacenterState is a datacenter that reports complete windows.
 type datacenterState struct {
-	name        string
-	lastMessage Time
-	hinted      bool  // Complete was called for it
-	through     int64 // the last window that it has reported as complete
+	name            string
+	lastMessage     Time
+	hinted          bool  // Complete was called for it
+	completeThrough int64 // the last window that it has reported as complete
 
 	// After a silence of the datacenter, or of the gate itself, the entries since silentSince arrive late, until about
 	// the time catchUp.
@@ -166,8 +166,8 @@ func (c *Collector) Complete(datacenter string, k int64, now Time) {
 	c.advance(now)
 	d := c.datacenter(datacenter)
 	d.received(c.now, c.config)
-	if !d.hinted || k > d.through {
-		d.hinted, d.through = true, k
+	if !d.hinted || k > d.completeThrough {
+		d.hinted, d.completeThrough = true, k
 	}
 	c.closeReported()
 }
@@ -214,13 +214,13 @@ func (c *Collector) updateBounds(now Time) {
 	}
 	// Rounded up: a window that ends exactly at the bound is not too old.
 	c.oldest = -g.Index(-since.Add(-g.MaximumAge)) - 1
-	c.farthest = g.Index(now.Add(g.MaximumAge))
+	c.maxWindow = g.Index(now.Add(g.MaximumAge))
 	c.closeThrough(g.Index(now.Add(-g.DriftTolerance-g.ClosingTolerance)) - 1)
 }
 
 // closeReported closes the windows that every live datacenter has reported as complete.
 func (c *Collector) closeReported() {
-	through, any := c.farthest, false
+	through, any := c.maxWindow, false
 	for _, d := range c.datacenters {
 		if c.now.Sub(d.lastMessage) > c.config.LiveWithin {
 			continue
@@ -228,7 +228,7 @@ func (c *Collector) closeReported() {
 		if !d.hinted {
 			return
 		}
-		through, any = min(through, d.through), true
+		through, any = min(through, d.completeThrough), true
 	}
 	if any {
 		c.closeThrough(through)

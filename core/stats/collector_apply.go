@@ -70,9 +70,9 @@ const MaxJobFailures = 1 << 20
 
 // takeFailures keeps the failures of an entry for which there is room, and returns them.
 func (c *Collector) takeFailures(g *group, failures Failures) (taken Failures) {
-	if len(failures) > 0 && c.failed+MaxFailureBytes <= MaxJobFailures {
+	if len(failures) > 0 && c.failureBytes+MaxFailureBytes <= MaxJobFailures {
 		taken = g.failures.Merge(failures)
-		c.failed += taken.memory()
+		c.failureBytes += taken.sizeInBytes()
 	}
 	return taken
 }
@@ -134,7 +134,7 @@ func (c *Collector) count(s *stream, e *Entry, failures Failures) Receipt {
 // lateness returns how long after the end of its window k an entry arrives; 0 if it arrives before. A window before
 // 1970 counts as the last window of 1969: k comes from a peer, and its end may not fit a Time.
 func (c *Collector) lateness(k int64) time.Duration {
-	if k > c.farthest {
+	if k > c.maxWindow {
 		return 0
 	}
 	return max(0, c.now.Sub(c.config.End(max(k, -1))))

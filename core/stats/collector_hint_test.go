@@ -13,7 +13,7 @@ import (
 // stream's next entry with n arrivals in window k, and ks returns the numbers of windows.
 func TestAHintClosesOnlyWhatEveryLiveDatacenterSaysIsComplete(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	first := c.config.Index(testStart)
 	for k := range int64(4) {
 		c.Apply(s.report(k, 1), testSource, at(0))
@@ -44,7 +44,7 @@ func TestASilentDatacenterIsNotWaitedFor(t *testing.T) {
 	config.ClosingTolerance, config.MaximumAge = time.Minute, 2*time.Minute
 	c, err := NewCollector("job", config, testStart)
 	require.NoError(t, err)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Apply(s.report(0, 1), testSource, at(0))
 	c.Heard("west", at(0))
 	c.Complete("east", config.Index(testStart), at(0).Add(config.LiveWithin))
@@ -57,7 +57,7 @@ func TestNoWindowClosesEarlyWithoutALiveDatacenter(t *testing.T) {
 	config.ClosingTolerance, config.MaximumAge = time.Minute, 2*time.Minute
 	c, err := NewCollector("job", config, testStart)
 	require.NoError(t, err)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Complete("east", config.Index(testStart)+1, at(0))
 	c.Apply(s.report(2, 1), testSource, at(0))
 	require.False(t, c.HasPending(at(0).Add(10*time.Second)))
@@ -65,7 +65,7 @@ func TestNoWindowClosesEarlyWithoutALiveDatacenter(t *testing.T) {
 
 func TestCompleteNeverClosesAWindowThatStartsTooFarAhead(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Complete("east", 1<<62, at(0))
 	require.Equal(t, AppliedLate, c.Apply(s.report(20, 1), testSource, at(0)).Result)
 	require.Equal(t, AppliedUnwindowed, c.Apply(s.report(21, 1), testSource, at(0)).Result)
@@ -75,7 +75,7 @@ func TestCompleteNeverClosesAWindowThatStartsTooFarAhead(t *testing.T) {
 
 func TestTheCollectorsTimeNeverGoesBack(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Apply(s.report(0, 1), testSource, at(0))
 	require.True(t, c.HasPending(at(10)))
 	require.True(t, c.HasPending(at(-10)))

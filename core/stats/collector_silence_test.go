@@ -25,7 +25,7 @@ func TestEntriesFromASilenceCountInTheirWindows(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newTestCollector(t, testStart)
-			s := opened(t, c, 0)
+			s := openReporter(t, c, 0)
 			// at(n) is the time n windows after the test's start. s.report(k, n) returns the stream's next entry, which
 			// has n arrivals in window k.
 			c.Heard("east", at(0))
@@ -50,7 +50,7 @@ func TestEntriesFromASilenceCountInTheirWindows(t *testing.T) {
 func TestSilencesInARowCountTogether(t *testing.T) {
 	for _, silences := range [][]time.Duration{{12, 13}, {13, 12}, {4, 20}, {4, 10, 25}} {
 		c := newTestCollector(t, testStart)
-		s, now := opened(t, c, 0), at(0)
+		s, now := openReporter(t, c, 0), at(0)
 		c.Heard("east", now)
 		for _, seconds := range silences {
 			now = now.Add(seconds * time.Second)
@@ -64,7 +64,7 @@ func TestSilencesInARowCountTogether(t *testing.T) {
 func TestALostEntryDoesNotAgeWhileItIsSentAgain(t *testing.T) {
 	for seconds, want := range map[int]Result{7: AppliedLate, 9: AppliedUnwindowed} {
 		c := newTestCollector(t, testStart)
-		s, now := opened(t, c, 0), at(0)
+		s, now := openReporter(t, c, 0), at(0)
 		lost := s.report(0, 1)
 		for second := 1; second <= seconds; second++ {
 			now = now.Add(time.Second)

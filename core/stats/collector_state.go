@@ -56,7 +56,7 @@ func (d *datacenterState) Fields(c *wire.Coder) {
 	c.String(1, &d.name)
 	c.Int64(2, (*int64)(&d.lastMessage))
 	c.Bool(3, &d.hinted) // whether the datacenter has reported any window as complete
-	c.Int64(4, &d.through)
+	c.Int64(4, &d.completeThrough)
 	c.Int64(5, (*int64)(&d.silentSince))
 	c.Int64(6, (*int64)(&d.catchUp))
 }
@@ -100,13 +100,13 @@ func (s *stream) Fields(c *wire.Coder) {
 	c.Int64(10, &s.firstWindow)
 	c.Int64(11, &s.lastWindow)
 	c.Int64(12, &s.lastCounted)
-	c.Uint64(13, &s.covered)
+	c.Uint64(13, &s.windowCount)
 	c.Uint64(14, &s.merged)
 	c.Bool(15, &s.closed)
 	c.Uint64(16, &s.due.Arrivals)
 	c.Bool(17, &s.due.Uncounted)
 	c.Uint64(18, &s.refusals)
-	c.Bool(19, &s.answered)
+	c.Bool(19, &s.hasStatement)
 	wire.Nested(c, 20, &s.statement)
 }
 
@@ -138,7 +138,7 @@ func (p *part) Fields(c *wire.Coder) {
 func (c *Collector) State() []byte {
 	s := collectorState{
 		now: int64(c.now), closedThrough: c.closedThrough, droppedThrough: c.droppedThrough, oldest: c.oldest,
-		farthest: c.farthest, ended: c.ended, total: c.total, planned: c.planned, outside: c.outside, late: c.late,
+		farthest: c.maxWindow, ended: c.ended, total: c.total, planned: c.planned, outside: c.outside, late: c.late,
 		lag: c.lag, results: c.results, evicted: c.evicted, datacenters: c.datacenters,
 	}
 	for _, g := range c.groups {
@@ -171,14 +171,14 @@ func RestoreCollector(job string, config Config, state []byte) (*Collector, erro
 	if err != nil {
 		return nil, err
 	}
-	c.closedThrough, c.droppedThrough, c.oldest, c.farthest = s.closedThrough, s.droppedThrough, s.oldest, s.farthest
+	c.closedThrough, c.droppedThrough, c.oldest, c.maxWindow = s.closedThrough, s.droppedThrough, s.oldest, s.farthest
 	c.ended, c.total, c.planned, c.outside, c.late = s.ended, s.total, s.planned, s.outside, s.late
 	c.lag, c.results, c.evicted, c.datacenters = s.lag, s.results, s.evicted, s.datacenters
 	for i := range s.groups {
 		g := &s.groups[i]
 		g.requests = requestsOf(g.requests, g.steps) // an earlier version stored only the steps
 		c.groups = append(c.groups, g)
-		c.failed += g.failures.memory()
+		c.failureBytes += g.failures.sizeInBytes()
 	}
 	for i := range streams.list {
 		c.restoreStream(&streams.list[i])
@@ -208,7 +208,7 @@ func (c *Collector) restoreWindow(w *window) {
 	if w.k > c.closedThrough {
 		return
 	}
-	c.open++
+	c.firstOpen++
 	if w.dirty {
 		c.pending = append(c.pending, w)
 	}

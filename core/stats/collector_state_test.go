@@ -13,16 +13,16 @@ import (
 // restore is an action of the property test that compares a Collector with a model. It replaces the Collector with a
 // new Collector that is restored from the stored state.
 func (m *model) restore(t *rapid.T) {
-	state := m.owner.State()
+	state := m.underTest.State()
 	restored, err := RestoreCollector("job", m.config, state)
 	require.NoError(t, err)
 	require.Equal(t, state, restored.State(), "what is restored is stored in the same bytes")
-	m.owner = restored
+	m.underTest = restored
 }
 
 func TestRestoreCollectorRefusesAnInvalidState(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	c.Apply(opened(t, c, 0).report(0, 1), testSource, testStart)
+	c.Apply(openReporter(t, c, 0).report(0, 1), testSource, testStart)
 	state := c.State()
 	_, err := RestoreCollector("job", DefaultConfig(), state[:len(state)-1])
 	require.ErrorIs(t, err, wire.ErrMalformed)
@@ -38,7 +38,7 @@ func TestRestoreCollectorRefusesAnInvalidState(t *testing.T) {
 // these totals from the steps.
 func TestRequestsStoredOnlyAsStepsStillCount(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	stream := opened(t, c, 0)
+	stream := openReporter(t, c, 0)
 	pay := func(ok, failed uint64) *Entry {
 		e := stream.report(0, 1)
 		e.Steps = Steps{{Name: "pay", Counts: Counts{OK: ok, Failed: failed}}}

@@ -21,15 +21,15 @@ type stream struct {
 	opened, ended           int64  // the windows in which it was opened and closed, by the job's clock
 	firstWindow, lastWindow int64  // the windows of its first and last applied entry, once next > 1
 	lastCounted             int64  // the last window that was counted in covered
-	covered                 uint64 // the number of windows that contain entries of the stream
+	windowCount             uint64 // the number of windows that contain entries of the stream
 	merged                  uint64 // the sum of Entry.Merged
 
-	closed    bool
-	due       Due
-	refusals  uint64 // entries refused because it was closed
-	answered  bool   // the worker has responded to the close, and statement is set
-	statement Counts // the total counts that the worker reported after the close
-	changed   bool   // its counts have changed since the last TakeSlots
+	closed       bool
+	due          Due
+	refusals     uint64 // entries refused because it was closed
+	hasStatement bool   // the worker has responded to the close, and statement is set
+	statement    Counts // the total counts that the worker reported after the close
+	changed      bool   // its counts have changed since the last TakeSlots
 }
 
 // Due is the number of arrivals of a shard's schedule that were due before the worker of its closed attempt had
@@ -111,7 +111,7 @@ func (c *Collector) Answer(a Statement, source Source) error {
 			ErrStream, source, a.Stream)
 	}
 	known := s.cumulative
-	if s.answered {
+	if s.hasStatement {
 		known = s.statement
 	}
 	more, ok := a.Cumulative.Sub(known)
@@ -124,7 +124,7 @@ func (c *Collector) Answer(a Statement, source Source) error {
 	if !ok || carry != 0 {
 		return fmt.Errorf("%w: response for %v: the counts do not fit 64 bits", ErrStream, a.Stream)
 	}
-	c.planned, s.answered, s.statement = planned, true, a.Cumulative
+	c.planned, s.hasStatement, s.statement = planned, true, a.Cumulative
 	return nil
 }
 

@@ -17,13 +17,13 @@ func (c *Collector) HasPending(now Time) bool {
 // NextClosing returns when the next window may close if no datacenter reports further windows as complete (see
 // Complete). ok is false if no window is open. It ignores windows that are already pending.
 func (c *Collector) NextClosing() (at Time, ok bool) {
-	if c.open == len(c.held) {
+	if c.firstOpen == len(c.held) {
 		return 0, false
 	}
-	k := c.held[c.open].k
+	k := c.held[c.firstOpen].k
 	at = c.config.Closing(k)
 	// d.hinted says that the datacenter has reported any windows as complete, and d.through is the last of them.
-	hasReported := func(d datacenterState) bool { return d.hinted && d.through >= k }
+	hasReported := func(d datacenterState) bool { return d.hinted && d.completeThrough >= k }
 	if !slices.ContainsFunc(c.datacenters, hasReported) {
 		return at, true
 	}
@@ -118,4 +118,4 @@ func (c *Collector) Drop(now Time) int {
 func (c *Collector) Evicted() (times uint64, through int64) { return c.evicted, c.droppedThrough }
 
 // Held returns how many windows are held, and how many of those are open.
-func (c *Collector) Held() (windows, open int) { return len(c.held), len(c.held) - c.open }
+func (c *Collector) Held() (windows, open int) { return len(c.held), len(c.held) - c.firstOpen }

@@ -29,8 +29,8 @@ func (s *reporter) report(k int64, n uint64) *Entry {
 	return &e
 }
 
-// opened opens the stream of a shard in c, and returns its reporter.
-func opened(t *testing.T, c *Collector, shard uint32) *reporter {
+// openReporter opens the stream of a shard in c, and returns its reporter.
+func openReporter(t *testing.T, c *Collector, shard uint32) *reporter {
 	require.NoError(t, c.Open(testStream(shard), testSource, c.now))
 	return &reporter{stream: testStream(shard)}
 }
@@ -50,7 +50,7 @@ func ks(windows []*Window) (list []int64) {
 
 func TestOnlyTheNextEntryOfAnOpenStreamIsTaken(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	one, two, three := s.report(0, 1), s.report(0, 2), s.report(1, 3)
 	apply := func(e *Entry) Receipt { return c.Apply(e, testSource, testStart) }
 	require.Equal(t, Receipt{Result: Gap, Next: 1}, apply(two))
@@ -99,7 +99,7 @@ func TestAnEntryThatDoesNotFitBreaksItsStream(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newTestCollector(t, testStart)
-			other, s := opened(t, c, 1), opened(t, c, 0)
+			other, s := openReporter(t, c, 1), openReporter(t, c, 0)
 			require.Equal(t, Applied, c.Apply(other.report(0, 3), testSource, testStart).Result)
 			one := s.report(1, 2)
 			one.Position = 10
@@ -125,7 +125,7 @@ func TestAnEntryThatDoesNotFitBreaksItsStream(t *testing.T) {
 
 func TestNothingComesAfterTheFinalEntry(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	final := s.report(0, 1)
 	final.Final = true
 	require.Equal(t, Applied, c.Apply(final, testSource, testStart).Result)
@@ -135,7 +135,7 @@ func TestNothingComesAfterTheFinalEntry(t *testing.T) {
 // The two tolerances are Config.DriftTolerance and Config.ClosingTolerance, which add up to 1050 ms by default.
 func TestAWindowClosesAfterBothTolerancesAndIsTakenOnce(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Apply(s.report(0, 1), testSource, at(0))
 	c.Apply(s.report(1, 1), testSource, at(1))
 	closing, ok := c.NextClosing()
@@ -158,7 +158,7 @@ func TestAWindowClosesAfterBothTolerancesAndIsTakenOnce(t *testing.T) {
 
 func TestAWindowClosesWhenItsLastDatacenterFallsSilent(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Heard("other", testStart) // the datacenter "other" is alive
 	silent := testStart.Add(c.config.LiveWithin + 1)
 	k := int64(c.config.LiveWithin/c.config.Size) - 1
@@ -173,7 +173,7 @@ func TestAWindowClosesWhenItsLastDatacenterFallsSilent(t *testing.T) {
 
 func TestALateEntryMakesTheNextRevision(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s, other := opened(t, c, 0), opened(t, c, 1)
+	s, other := openReporter(t, c, 0), openReporter(t, c, 1)
 	c.Apply(s.report(0, 1), testSource, at(0))
 	now := at(1).Add(1050 * time.Millisecond)
 	first := c.TakeClosed(now)[0]
@@ -201,7 +201,7 @@ func TestAnEntryThatFitsNoWindowIsCountedAsUnwindowed(t *testing.T) {
 	c := newTestCollector(t, testStart)
 	now := at(100)
 	apply := func(shard uint32, k int64) Receipt {
-		return c.Apply(opened(t, c, shard).report(k, uint64(shard)), testSource, now)
+		return c.Apply(openReporter(t, c, shard).report(k, uint64(shard)), testSource, now)
 	}
 	oldest := 100 - int64(config.MaximumAge/config.Size) - 1 // its end is exactly the maximum age ago
 	require.Equal(t, AppliedLate, apply(1, oldest).Result)
@@ -239,7 +239,7 @@ func applySecondEntry(t *testing.T, c *Collector, now Time) Receipt {
 // A revision is logged once the gate has put it into its log of pushes for clients.
 func TestAWindowIsDroppedOnlyWhenItsNewestRevisionIsLogged(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Apply(s.report(0, 1), testSource, at(0))
 	c.Apply(s.report(1, 1), testSource, at(1))
 	now := at(0).Add(30 * time.Second)
@@ -254,7 +254,7 @@ func TestAWindowIsDroppedOnlyWhenItsNewestRevisionIsLogged(t *testing.T) {
 
 func TestADroppedWindowNeverOpensAgain(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s, other := opened(t, c, 0), opened(t, c, 1)
+	s, other := openReporter(t, c, 0), openReporter(t, c, 1)
 	logAll := func(now Time) {
 		for _, w := range c.TakeClosed(now) {
 			c.Logged(w.K, w.Revision)
@@ -284,7 +284,7 @@ func TestTooManyWindowsCostTheOldestItsPlaceAndNoCount(t *testing.T) {
 	config.Held, config.MaximumAge = 16, time.Minute
 	c, err := NewCollector("job", config, testStart)
 	require.NoError(t, err)
-	s, other := opened(t, c, 0), opened(t, c, 1)
+	s, other := openReporter(t, c, 0), openReporter(t, c, 1)
 	for k := range int64(16) {
 		c.Apply(s.report(k, 1), testSource, at(0))
 	}
@@ -296,7 +296,7 @@ func TestTooManyWindowsCostTheOldestItsPlaceAndNoCount(t *testing.T) {
 	require.Equal(t, Applied, c.Apply(other.report(21, 1), testSource, now).Result)
 	require.Equal(t, Counts{OK: 5}, c.Books().Unwindowed[Overflow])
 	require.False(t, c.HasPending(now), "an evicted window has nothing pending")
-	third := opened(t, c, 2)
+	third := openReporter(t, c, 2)
 	require.Equal(t, AppliedUnwindowed, c.Apply(third.report(1, 7), testSource, now).Result)
 	require.Equal(t, Counts{OK: 7}, c.Books().Unwindowed[Dropped])
 	accounting := c.Books()
@@ -317,7 +317,7 @@ func TestAFullCollectorOpensNoWindowBeforeItsOldestWindow(t *testing.T) {
 	config.Held, config.MaximumAge = 16, time.Minute
 	c, err := NewCollector("job", config, testStart)
 	require.NoError(t, err)
-	s, other := opened(t, c, 0), opened(t, c, 1)
+	s, other := openReporter(t, c, 0), openReporter(t, c, 1)
 	for k := range int64(16) {
 		c.Apply(s.report(k+2, 1), testSource, at(0))
 	}
@@ -330,7 +330,7 @@ func TestAFullCollectorOpensNoWindowBeforeItsOldestWindow(t *testing.T) {
 // A Slot has the cumulative counts of a stream. TakeSlots returns a slot only after its stream has changed.
 func TestSlotsOfChangedStreamsAreTakenOnce(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s, other := opened(t, c, 0), opened(t, c, 1)
+	s, other := openReporter(t, c, 0), openReporter(t, c, 1)
 	c.Apply(s.report(0, 2), testSource, at(0))
 	c.Apply(s.report(0, 3), testSource, at(0))
 	require.Equal(t, []Slot{{s.stream, 2, Counts{OK: 5}}}, c.TakeSlots())

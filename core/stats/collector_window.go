@@ -33,8 +33,8 @@ func (w *window) add(s *stream, e *Entry, failures Failures, groups int) {
 		w.parts = append(w.parts, make([]part, groups-len(w.parts))...)
 	}
 	p := &w.parts[s.group]
-	if s.covered == 0 || s.lastCounted != w.k {
-		s.covered, s.lastCounted = s.covered+1, w.k
+	if s.windowCount == 0 || s.lastCounted != w.k {
+		s.windowCount, s.lastCounted = s.windowCount+1, w.k
 		p.streams++
 	}
 	p.entries++
@@ -60,7 +60,7 @@ func (c *Collector) window(k int64) (*window, Unwindowed) {
 		return nil, Ended
 	case k < c.oldest:
 		return nil, TooOld
-	case k > c.farthest:
+	case k > c.maxWindow:
 		return nil, TooFarAhead
 	case k <= c.droppedThrough:
 		return nil, Dropped
@@ -81,7 +81,7 @@ func (c *Collector) window(k int64) (*window, Unwindowed) {
 	w := &window{k: k}
 	c.held = slices.Insert(c.held, i, heldWindow{k, w})
 	if k <= c.closedThrough {
-		c.open++ // c.held[c.open:] are the open windows
+		c.firstOpen++ // c.held[c.open:] are the open windows
 	}
 	return w, 0
 }
@@ -118,9 +118,9 @@ func (c *Collector) closeThrough(k int64) {
 		return
 	}
 	c.closedThrough = k
-	for c.open < len(c.held) && c.held[c.open].k <= k {
-		c.pending = append(c.pending, c.held[c.open].w)
-		c.open++
+	for c.firstOpen < len(c.held) && c.held[c.firstOpen].k <= k {
+		c.pending = append(c.pending, c.held[c.firstOpen].w)
+		c.firstOpen++
 	}
 }
 
@@ -157,5 +157,5 @@ func (c *Collector) dropFirst() {
 	c.droppedThrough = max(c.droppedThrough, w.k)
 	c.held[0] = heldWindow{k: math.MinInt64}
 	c.held = c.held[1:]
-	c.open = max(0, c.open-1)
+	c.firstOpen = max(0, c.firstOpen-1)
 }

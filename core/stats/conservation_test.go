@@ -14,12 +14,12 @@ func TestWhatWasExecutedIsAppliedOrRefusedWhateverTheNetworkDoes(t *testing.T) {
 		m := newModel(t)
 		t.Repeat(map[string]func(*rapid.T){
 			"execute": m.execute, "cut": m.cut, "send": m.send, "arrive": m.arrive, "answer": m.answer,
-			"hint": m.hint, "push": m.push, "close": m.closeOne, "end": m.end, "pass": m.pass,
-			"flow": m.flow, "work": m.flow, "restore": m.restore,
-			"reconnect": func(t *rapid.T) { m.worker(t).box.Reconnected(m.now) },
+			"hint": m.sendProgressHint, "push": m.push, "close": m.closeOne, "end": m.end, "pass": m.pass,
+			"flow": m.runWithoutFaults, "work": m.runWithoutFaults, "restore": m.restore,
+			"reconnect": func(t *rapid.T) { m.worker(t).workerOutbox.Reconnected(m.now) },
 			"":          func(t *rapid.T) { m.balance(t, false) },
 		})
-		m.calm(t)
+		m.deliverAll(t)
 		m.balance(t, true)
 	})
 }
@@ -28,9 +28,9 @@ func TestWhatWasExecutedIsAppliedOrRefusedWhateverTheNetworkDoes(t *testing.T) {
 // delivered, so nothing may be missing.
 func (m *model) balance(t require.TestingT, rest bool) {
 	if rest {
-		m.show(t, m.owner.TakeAll(m.clock.At(m.now)))
+		m.giveToClient(t, m.underTest.TakeAll(m.clock.At(m.now)))
 	}
-	accounting := m.owner.Books() // Books has an account of the counts of each stream.
+	accounting := m.underTest.Books() // Books has an account of the counts of each stream.
 	var sum Counts
 	for i, w := range m.workers {
 		a := accounting.Accounts[i]
@@ -55,11 +55,11 @@ func (m *model) balance(t require.TestingT, rest bool) {
 	m.windowsBalance(t, &accounting)
 	m.measuresBalance(t)
 	shared := &Shared{}
-	m.owner.Publish(shared)
+	m.underTest.Publish(shared)
 	require.Equal(t, accounting.Applied, shared.Snapshot().Total())
-	require.Equal(t, m.owner.Causes().Explain(accounting.Applied), shared.Snapshot().Causes())
+	require.Equal(t, m.underTest.Causes().Explain(accounting.Applied), shared.Snapshot().Causes())
 	require.Zero(t, shared.Snapshot().Causes().Missing(accounting.Applied), "each arrival has its cause")
-	require.Empty(t, m.owner.TakeSlots())
+	require.Empty(t, m.underTest.TakeSlots())
 }
 
 // windowsBalance checks that the client's windows and the unwindowed counts add up to the applied totals.
@@ -71,13 +71,13 @@ func (m *model) windowsBalance(t require.TestingT, accounting *Books) {
 	require.Equal(t, accounting.Applied, sum, "the windows and the unwindowed counts add up to the totals")
 	require.Equal(t, accounting.Late, accounting.Lateness.Count())
 	var outside Counts
-	for _, total := range m.owner.Totals() {
+	for _, total := range m.underTest.Totals() {
 		outside, _ = outside.Add(total.Unwindowed)
 	}
 	require.Equal(t, accounting.UnwindowedTotal(), outside)
-	m.owner.End(m.clock.At(m.now))
-	m.owner.Drop(m.clock.At(m.now))
-	held, open := m.owner.Held()
+	m.underTest.End(m.clock.At(m.now))
+	m.underTest.Drop(m.clock.At(m.now))
+	held, open := m.underTest.Held()
 	require.Zero(t, held+open, "all is logged and the job has ended")
 }
 
@@ -85,12 +85,12 @@ func (m *model) windowsBalance(t require.TestingT, accounting *Books) {
 func (m *model) measuresBalance(t require.TestingT) {
 	truth := map[string]*Tally{"east": {}, "west": {}}
 	for i, w := range m.workers {
-		if a := m.owner.Books().Accounts[i]; !a.Refused.IsZero() {
+		if a := m.underTest.Books().Accounts[i]; !a.Refused.IsZero() {
 			return
 		}
 		truth[w.stream.Datacenter].Merge(&w.truth)
 	}
-	for _, total := range m.owner.Totals() {
+	for _, total := range m.underTest.Totals() {
 		want := truth[total.Datacenter]
 		require.Equal(t, want.Counts, total.Tally.Counts)
 		require.Equal(t, want.Causes.Explain(want.Counts), total.Tally.Causes.Explain(want.Counts))

@@ -118,7 +118,7 @@ type Failures []Failure
 // Merge adds the failures of o for which there is room. It returns the added failures, cut to their bounds. Half of the
 // room is reserved for the first failure of each step and cause.
 func (l *Failures) Merge(o Failures) (added Failures) {
-	size := l.memory()
+	size := l.sizeInBytes()
 	for i := range o {
 		f, alike := o[i], 0
 		for j := range *l {
@@ -145,7 +145,7 @@ func (l *Failures) Merge(o Failures) (added Failures) {
 	return added
 }
 
-func (l Failures) memory() (n int) {
+func (l Failures) sizeInBytes() (n int) {
 	for i := range l {
 		n += l[i].size()
 	}

@@ -73,17 +73,17 @@ func TestAJobKeepsABoundedAmountOfFailures(t *testing.T) {
 			f.Answer.Body = strings.Repeat("b", MaxExchangeBody)
 			e.Failures = append(e.Failures, f)
 		}
-		sent += e.Failures.memory()
+		sent += e.Failures.sizeInBytes()
 		require.NoError(t, c.Open(e.Stream, testSource, testStart))
 		require.Equal(t, Applied, c.Apply(&e, testSource, testStart).Result)
 	}
 	kept := 0
 	for _, total := range c.Totals() {
-		kept += total.Tally.Failures.memory()
+		kept += total.Tally.Failures.sizeInBytes()
 	}
 	for _, w := range c.TakeAll(testStart) {
 		for i := range w.Parts {
-			windows += w.Parts[i].Tally.Failures.memory()
+			windows += w.Parts[i].Tally.Failures.sizeInBytes()
 		}
 	}
 	require.Equal(t, kept, windows, "clients must get all kept failures with the windows of the job")
@@ -92,7 +92,7 @@ func TestAJobKeepsABoundedAmountOfFailures(t *testing.T) {
 	require.Greater(t, kept, MaxJobFailures/2)
 	restored, err := RestoreCollector("job", DefaultConfig(), c.State())
 	require.NoError(t, err)
-	require.Equal(t, kept, restored.failed)
+	require.Equal(t, kept, restored.failureBytes)
 }
 
 func TestAPhaseCountsTheRequestsThatHadIt(t *testing.T) {

@@ -159,7 +159,7 @@ func TestMemoryEstimateIncludesEveryPartOfAnEntry(t *testing.T) {
 		{Steps: Steps{{Service: large}}}, {Steps: Steps{{Causes: causes}}}, {Requests: &Requests{Active: large}},
 		{Failures: Failures{{Exchange: Exchange{Answer: Content{Headers: []string{text}}}}}},
 	} {
-		require.Greater(t, e.memory(), entryBase+len(text), "entry %d", i)
+		require.Greater(t, e.memory(), entryBaseBytes+len(text), "entry %d", i)
 	}
 }
 
@@ -177,7 +177,7 @@ func TestEveryFieldOfALineIsInTheSum(t *testing.T) {
 // appliedInFull returns a collector that has applied one entry with every part, and that entry.
 func appliedInFull(t *testing.T) (*Collector, *Entry) {
 	c := newTestCollector(t, testStart)
-	e, parts := opened(t, c, 0).report(0, 2), full[Entry]()
+	e, parts := openReporter(t, c, 0).report(0, 2), full[Entry]()
 	e.Measures, e.Steps, e.Requests, e.Failures = parts.Measures, parts.Steps, parts.Requests, parts.Failures
 	e.Causes, e.Merged = Causes{{Status: 200, Count: 2}}, 3
 	require.Equal(t, Applied, c.Apply(e, testSource, testStart).Result)
@@ -210,7 +210,7 @@ func TestEveryPartOfAnEntryReachesTheTotalsAndItsWindow(t *testing.T) {
 
 func TestARestoredCollectorEqualsTheStoredOne(t *testing.T) {
 	c, _ := appliedInFull(t)
-	second := opened(t, c, 1)
+	second := openReporter(t, c, 1)
 	c.Complete("east", DefaultConfig().Index(testStart), at(1))
 	for _, k := range []int64{-100, 0, 30} {
 		c.Apply(second.report(k, 1), testSource, at(float64(max(k, 1))))

@@ -1,7 +1,7 @@
 package stats
 
-// entryBase is about how much memory an entry takes without its sketches and causes, in bytes.
-const entryBase = 1 << 10
+// entryBaseBytes is about how much memory an entry takes without its sketches and causes, in bytes.
+const entryBaseBytes = 1 << 10
 
 // memory returns about how many bytes of memory the entry takes.
 func (e *Entry) memory() int { return e.tally().memory() }
@@ -9,7 +9,7 @@ func (e *Entry) memory() int { return e.tally().memory() }
 // memory returns about how many bytes the tally takes. Waiting has the times of the requests in flight, and Measured is
 // the part of the tally by which the target is judged.
 func (t *Tally) memory() int {
-	n := entryBase + t.Measures.memory() + t.Causes.memory() + t.Requests.memory() + t.Failures.memory() +
+	n := entryBaseBytes + t.Measures.memory() + t.Causes.memory() + t.Requests.memory() + t.Failures.sizeInBytes() +
 		t.Steps.memory() + t.Waiting.memory()
 	if t.Measured != nil {
 		n += t.Measured.memory()
@@ -19,7 +19,7 @@ func (t *Tally) memory() int {
 
 func (s Steps) memory() (n int) {
 	for i := range s {
-		n += entryBase + s[i].Service.memory() + s[i].Causes.memory()
+		n += entryBaseBytes + s[i].Service.memory() + s[i].Causes.memory()
 	}
 	return n
 }

@@ -14,12 +14,12 @@ import (
 // model is a job with several workers, a network that loses, repeats and reorders messages, the owning gate's Collector
 // ("owner") and a client. It also records what was really executed, independently of these.
 type model struct {
-	now     time.Duration // monotonic time, shared by all participants
-	config  Config
-	workers []*modelWorker
-	owner   *Collector
-	clock   Clock
-	ended   bool
+	now       time.Duration // monotonic time, shared by all participants
+	config    Config
+	workers   []*modelWorker
+	underTest *Collector
+	clock     Clock
+	ended     bool
 
 	reports []report          // in transit to the owner, unordered
 	answers []func()          // in transit to a worker, unordered
@@ -28,14 +28,14 @@ type model struct {
 }
 
 type modelWorker struct {
-	stream   Stream
-	source   Source
-	box      *Outbox
-	truth    Tally             // what it executed
-	position uint64            // position in its schedule
-	handed   map[uint64][]byte // what was sent under each number
-	atClose  uint64            // arrivals that it had executed or skipped when its stream was first closed
-	closed   bool
+	stream       Stream
+	source       Source
+	workerOutbox *Outbox
+	truth        Tally             // what it executed
+	position     uint64            // position in its schedule
+	handed       map[uint64][]byte // what was sent under each number
+	atClose      uint64            // arrivals that it had executed or skipped when its stream was first closed
+	closed       bool
 }
 
 type report struct {
@@ -48,7 +48,7 @@ func newModel(t *rapid.T) *model {
 	m.config.Held, m.config.Size = 16, rapid.SampledFrom([]time.Duration{50e6, 250e6}).Draw(t, "size")
 	m.clock = NewClock(testStart, 0)
 	var err error
-	m.owner, err = NewCollector("job", m.config, m.clock.At(0))
+	m.underTest, err = NewCollector("job", m.config, m.clock.At(0))
 	require.NoError(t, err)
 	for i := range 3 {
 		w := &modelWorker{
@@ -57,11 +57,11 @@ func newModel(t *rapid.T) *model {
 		if i == 2 {
 			w.stream.Datacenter = "west"
 		}
-		require.NoError(t, m.owner.Open(w.stream, w.source, m.clock.At(0)))
+		require.NoError(t, m.underTest.Open(w.stream, w.source, m.clock.At(0)))
 		skew := time.Duration(rapid.Int64Range(-8, 8).Draw(t, "skew s")) * time.Second
 		box := DefaultOutboxConfig(w.stream, m.config)
 		box.Sent, box.Unsent = 4, 3
-		w.box, err = NewOutbox(box, NewClock(testStart.Add(skew), 0), 0)
+		w.workerOutbox, err = NewOutbox(box, NewClock(testStart.Add(skew), 0), 0)
 		require.NoError(t, err)
 		m.workers = append(m.workers, w)
 	}
@@ -96,33 +96,33 @@ func (m *model) execute(t *rapid.T) {
 	w := m.worker(t)
 	for range rapid.IntRange(1, 4).Draw(t, "samples") {
 		w.position++
-		if w.box.finished {
+		if w.workerOutbox.finished {
 			continue
 		}
 		s := m.sample(rapid.SampledFrom([]Outcome{OK, Failed, Unknown, NotSent}).Draw(t, "outcome"))
-		w.box.Record(m.now, s)
+		w.workerOutbox.Record(m.now, s)
 		w.truth.Sent(s)
 	}
-	if !w.box.finished && rapid.Bool().Draw(t, "skip") {
-		require.NoError(t, w.box.Skip(m.now, CutOff, 2))
+	if !w.workerOutbox.finished && rapid.Bool().Draw(t, "skip") {
+		require.NoError(t, w.workerOutbox.Skip(m.now, CutOff, 2))
 		w.truth.NotSent(CutOff, 2)
 		w.position += 2
 	}
-	w.box.Advance(w.position)
+	w.workerOutbox.Advance(w.position)
 }
 
-// flow simulates a period without faults, in which every worker records and reports each window.
-func (m *model) flow(t *rapid.T) {
+// runWithoutFaults simulates a period without faults, in which every worker records and reports each window.
+func (m *model) runWithoutFaults(t *rapid.T) {
 	for range rapid.IntRange(1, 12).Draw(t, "windows") {
 		m.now += m.config.Size
 		for _, w := range m.workers {
-			if s := m.sample(OK); !w.box.finished {
+			if s := m.sample(OK); !w.workerOutbox.finished {
 				w.position++
-				w.box.Record(m.now, s)
+				w.workerOutbox.Record(m.now, s)
 				w.truth.Sent(s)
 			}
-			w.box.Cut(m.now)
-			m.handOver(t, w, w.box.Batch(m.now, 4), 3)
+			w.workerOutbox.Cut(m.now)
+			m.handOver(t, w, w.workerOutbox.Batch(m.now, 4), 3)
 		}
 		for _, r := range m.reports {
 			m.applyAll(t, r)
@@ -136,18 +136,18 @@ func (m *model) cut(t *rapid.T) {
 	w := m.worker(t)
 	switch rapid.IntRange(0, 9).Draw(t, "how") {
 	case 0:
-		w.box.Finish(m.now)
+		w.workerOutbox.Finish(m.now)
 	case 1, 2, 3:
-		w.box.Flush(m.now)
+		w.workerOutbox.Flush(m.now)
 	default:
-		w.box.Cut(m.now)
+		w.workerOutbox.Cut(m.now)
 	}
 }
 
 func (m *model) send(t *rapid.T) {
 	w := m.worker(t)
-	could := w.box.Sendable(m.now)
-	batch := w.box.Batch(m.now, rapid.IntRange(1, 6).Draw(t, "limit"))
+	could := w.workerOutbox.Sendable(m.now)
+	batch := w.workerOutbox.Batch(m.now, rapid.IntRange(1, 6).Draw(t, "limit"))
 	require.Equal(t, could, batch != nil)
 	outcome := rapid.IntRange(0, 4).Draw(t, "0 not delivered, 1 lost, 2 twice, else once")
 	m.handOver(t, w, batch, outcome)
@@ -171,7 +171,7 @@ func (m *model) handOver(t require.TestingT, w *modelWorker, batch []*Entry, out
 		}
 		r.bytes = append(r.bytes, b)
 	}
-	w.box.Settle(outcome == 0)
+	w.workerOutbox.Settle(outcome == 0)
 	switch outcome {
 	case 0, 1:
 	case 2:
@@ -179,8 +179,8 @@ func (m *model) handOver(t require.TestingT, w *modelWorker, batch []*Entry, out
 	default:
 		m.reports = append(m.reports, r)
 	}
-	require.LessOrEqual(t, len(w.box.sent), 4)
-	require.LessOrEqual(t, len(w.box.unsent), 3)
+	require.LessOrEqual(t, len(w.workerOutbox.sent), 4)
+	require.LessOrEqual(t, len(w.workerOutbox.unsent), 3)
 }
 
 func (m *model) arrive(t *rapid.T) {
@@ -200,7 +200,7 @@ func (m *model) applyAll(t require.TestingT, r report) {
 	for _, b := range r.bytes {
 		var e Entry
 		require.NoError(t, wire.Unmarshal(b, &e))
-		got := m.owner.Apply(&e, w.source, m.clock.At(m.now))
+		got := m.underTest.Apply(&e, w.source, m.clock.At(m.now))
 		key := string(wire.Marshal(&Slot{Stream: e.Stream, N: e.N}))
 		if got.Result.Taken() {
 			require.False(t, m.taken[key], "%v %d was taken twice", e.Stream, e.N)
@@ -213,20 +213,20 @@ func (m *model) applyAll(t require.TestingT, r report) {
 		case RefusedClosed:
 			m.answers = append(m.answers, func() { m.closed(t, w) })
 		case Gap:
-			m.answers = append(m.answers, func() { w.box.Want(got.Next) })
+			m.answers = append(m.answers, func() { w.workerOutbox.Want(got.Next) })
 		default:
 			mark := got.Next - 1
-			m.answers = append(m.answers, func() { require.NoError(t, w.box.Durable(m.now, mark)) })
+			m.answers = append(m.answers, func() { require.NoError(t, w.workerOutbox.Durable(m.now, mark)) })
 		}
 	}
 }
 
 // closed plays a worker that learns that the owner has closed its stream: it stops, and reports its final count.
 func (m *model) closed(t require.TestingT, w *modelWorker) {
-	w.box.Finish(m.now) // the load stops
-	w.box.Close()
+	w.workerOutbox.Finish(m.now) // the load stops
+	w.workerOutbox.Close()
 	// Answer records the worker's response to the close.
-	require.NoError(t, m.owner.Answer(w.box.Statement(), w.source))
+	require.NoError(t, m.underTest.Answer(w.workerOutbox.Statement(), w.source))
 }
 
 func (m *model) answer(t *rapid.T) {
@@ -240,32 +240,32 @@ func (m *model) answer(t *rapid.T) {
 	m.answers = slices.Delete(m.answers, i, i+1)
 }
 
-// hint tells the owner that a datacenter is alive, or that it has sent all entries up to some window.
-func (m *model) hint(t *rapid.T) {
+// sendProgressHint tells the owner that a datacenter is alive, or that it has sent all entries up to some window.
+func (m *model) sendProgressHint(t *rapid.T) {
 	k := m.config.Index(m.clock.At(m.now)) + rapid.Int64Range(-6, 40).Draw(t, "through")
 	datacenter := rapid.SampledFrom([]string{"east", "west"}).Draw(t, "datacenter")
 	if rapid.IntRange(0, 3).Draw(t, "0 is only heard") == 0 {
-		m.owner.Heard(datacenter, m.clock.At(m.now))
+		m.underTest.Heard(datacenter, m.clock.At(m.now))
 	} else {
-		m.owner.Complete(datacenter, k, m.clock.At(m.now))
+		m.underTest.Complete(datacenter, k, m.clock.At(m.now))
 	}
-	require.LessOrEqual(t, m.owner.closedThrough, m.config.Index(m.clock.At(m.now).Add(m.config.MaximumAge)))
+	require.LessOrEqual(t, m.underTest.closedThrough, m.config.Index(m.clock.At(m.now).Add(m.config.MaximumAge)))
 }
 
 // push sends the windows that the owner has closed to the client: none may be lost, because no later revision would
 // replace it. Sometimes the owner then drops the windows that it need not keep.
 func (m *model) push(t *rapid.T) {
-	pending := m.owner.HasPending(m.clock.At(m.now))
-	windows := m.owner.TakeClosed(m.clock.At(m.now))
+	pending := m.underTest.HasPending(m.clock.At(m.now))
+	windows := m.underTest.TakeClosed(m.clock.At(m.now))
 	require.Equal(t, pending, len(windows) > 0)
-	m.show(t, windows)
+	m.giveToClient(t, windows)
 	if rapid.Bool().Draw(t, "drop") {
-		m.owner.Drop(m.clock.At(m.now))
+		m.underTest.Drop(m.clock.At(m.now))
 	}
 }
 
-// show gives windows to the client, and checks that no revision is skipped.
-func (m *model) show(t require.TestingT, windows []*Window) {
+// giveToClient gives windows to the client, and checks that no revision is skipped.
+func (m *model) giveToClient(t require.TestingT, windows []*Window) {
 	for _, w := range windows {
 		if before := m.client[w.K]; before != nil {
 			require.Equal(t, before.Revision+1, w.Revision, "window %d", w.K)
@@ -273,10 +273,10 @@ func (m *model) show(t require.TestingT, windows []*Window) {
 			require.EqualValues(t, 1, w.Revision)
 		}
 		m.client[w.K] = w
-		m.owner.Logged(w.K, w.Revision) // the push is now in the gate's log
+		m.underTest.Logged(w.K, w.Revision) // the push is now in the gate's log
 	}
 	require.True(t, slices.IsSortedFunc(windows, func(a, b *Window) int { return int(a.K - b.K) }))
-	require.LessOrEqual(t, len(m.owner.held), 16)
+	require.LessOrEqual(t, len(m.underTest.held), 16)
 }
 
 func (m *model) closeOne(t *rapid.T) {
@@ -285,28 +285,28 @@ func (m *model) closeOne(t *rapid.T) {
 		if !w.closed {
 			w.closed, w.atClose = true, w.truth.Counts.Planned()
 		}
-		_, err := m.owner.Close(w.stream, Due{Arrivals: w.position}, m.clock.At(m.now))
+		_, err := m.underTest.Close(w.stream, Due{Arrivals: w.position}, m.clock.At(m.now))
 		require.NoError(t, err)
 	}
 }
 
 func (m *model) end(t *rapid.T) {
 	if rapid.IntRange(0, 9).Draw(t, "0 ends") == 0 {
-		m.owner.End(m.clock.At(m.now))
+		m.underTest.End(m.clock.At(m.now))
 		m.ended = true
 	}
 }
 
-// calm delivers every message until nothing is left to do. It must finish within a bounded number of rounds.
-func (m *model) calm(t require.TestingT) {
+// deliverAll delivers every message until nothing is left to do. It must finish within a bounded number of rounds.
+func (m *model) deliverAll(t require.TestingT) {
 	for round := 0; ; round++ {
 		require.Less(t, round, 200, "the protocol does not come to an end")
 		m.now += 2100 * time.Millisecond
 		done := true
 		for _, w := range m.workers {
-			w.box.Finish(m.now)
-			done = done && w.box.Done()
-			m.handOver(t, w, w.box.Batch(m.now, 100), 3)
+			w.workerOutbox.Finish(m.now)
+			done = done && w.workerOutbox.Done()
+			m.handOver(t, w, w.workerOutbox.Batch(m.now, 100), 3)
 		}
 		if done {
 			return

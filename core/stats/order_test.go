@@ -30,7 +30,7 @@ func TestEveryCallWithATimeClosesTheWindowsThatAreDue(t *testing.T) {
 		"End":        func(c *Collector) { c.End(later) },
 	} {
 		c := newTestCollector(t, testStart)
-		c.Apply(opened(t, c, 0).report(0, 1), testSource, testStart)
+		c.Apply(openReporter(t, c, 0).report(0, 1), testSource, testStart)
 		call(c)
 		_, open := c.Held() // the number of windows that are still open
 		require.Zero(t, open, name)
@@ -59,7 +59,7 @@ func TestAWindowClosesOnceTheDatacenterItWaitsForIsSilentOrGone(t *testing.T) {
 		require.NoError(t, err)
 		c.Heard("west", testStart)
 		c.Heard("east", testStart)
-		c.Apply(opened(t, c, 0).report(0, 1), testSource, testStart)
+		c.Apply(openReporter(t, c, 0).report(0, 1), testSource, testStart)
 		c.Complete("east", config.Index(testStart), testStart.Add(100*time.Millisecond))
 		require.Zero(t, c.Pending(c.now), name)
 		require.True(t, closes(c), name)
@@ -85,7 +85,7 @@ func TestAStreamWithAnInvalidEntryIsStillRefusedAfterARestore(t *testing.T) {
 		"a phase has 2":        func(e *Entry) { e.Measures.Phases = &PhaseTimes{Connect: sketchWith(1, 2)} },
 	} {
 		c := newTestCollector(t, testStart)
-		e := opened(t, c, 0).report(0, 1)
+		e := openReporter(t, c, 0).report(0, 1)
 		good := *e
 		damage(e)
 		require.Equal(t, RefusedMalformed, c.Apply(e, testSource, testStart).Result)

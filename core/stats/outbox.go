@@ -82,14 +82,14 @@ type Outbox struct {
 	finished    bool     // Finish or Leave was called
 	closed      bool     // the gate has closed the stream
 
-	sent     []*Entry // numbered from durable+1, immutable
-	unsent   []*Entry // waiting for their numbers
-	durable  uint64   // the number of the last entry that the gate has stored
-	cursor   uint64   // the next number to send
-	batch    batch
-	progress time.Duration // when an entry last became durable, or sending last restarted
-	wanted   uint64        // the number in the last call of Want that had an effect
-	counters OutboxCounters
+	sent       []*Entry // numbered from durable+1, immutable
+	unsent     []*Entry // waiting for their numbers
+	durable    uint64   // the number of the last entry that the gate has stored
+	cursor     uint64   // the next number to send
+	batch      batch
+	progressAt time.Duration // when an entry last became durable, or sending last restarted
+	wanted     uint64        // the number in the last call of Want that had an effect
+	counters   OutboxCounters
 }
 
 // batch is the batch that Batch returned last.
@@ -115,7 +115,7 @@ func NewOutbox(config OutboxConfig, clock Clock, now time.Duration) (*Outbox, er
 		return nil, err
 	}
 	return &Outbox{
-		config: config, clock: clock, k: config.Windows.Index(clock.At(now)), cursor: 1, progress: now,
+		config: config, clock: clock, k: config.Windows.Index(clock.At(now)), cursor: 1, progressAt: now,
 	}, nil
 }
 

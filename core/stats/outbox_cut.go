@@ -131,14 +131,14 @@ func (o *Outbox) push(e *Entry) {
 // limitUnsent merges the oldest unsent entries until the unsent entries are within their bounds.
 func (o *Outbox) limitUnsent() {
 	// config.Unsent is the maximum number of unsent entries.
-	for len(o.unsent) > o.config.Unsent || len(o.unsent) > 1 && o.exceeds(o.unsent) {
+	for len(o.unsent) > o.config.Unsent || len(o.unsent) > 1 && o.exceedsMemory(o.unsent) {
 		o.mergeOldest()
 	}
 }
 
-// exceeds reports whether entries take more than half of the memory limit. The sent and the unsent entries each get one
-// half.
-func (o *Outbox) exceeds(entries []*Entry) bool {
+// exceedsMemory reports whether entries take more than half of the memory limit. The sent and the unsent entries each
+// get one half.
+func (o *Outbox) exceedsMemory(entries []*Entry) bool {
 	return o.config.Memory > 0 && memoryOf(entries) > o.config.Memory/2
 }
 

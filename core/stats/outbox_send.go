@@ -17,7 +17,7 @@ func (o *Outbox) Batch(now time.Duration, limit int) []*Entry {
 		o.resendAll(now)
 	}
 	if len(o.sent) == 0 {
-		o.progress = now
+		o.progressAt = now
 	}
 	fresh := o.last() + 1
 	first := o.cursor
@@ -70,7 +70,7 @@ func (o *Outbox) Durable(now time.Duration, n uint64) error {
 	o.sent = slices.Clone(o.sent[n-o.durable:])
 	o.durable = n
 	o.cursor = max(o.cursor, n+1)
-	o.progress, o.wanted = now, 0
+	o.progressAt, o.wanted = now, 0
 	return nil
 }
 
@@ -90,7 +90,7 @@ func (o *Outbox) Reconnected(now time.Duration) { o.resendAll(now) }
 // ResendAt returns when all entries that are not durable will be sent again if none becomes durable before. ok is
 // false if there are none.
 func (o *Outbox) ResendAt() (at time.Duration, ok bool) {
-	return o.progress + o.config.ResendAfter, len(o.sent) > 0 && !o.closed
+	return o.progressAt + o.config.ResendAfter, len(o.sent) > 0 && !o.closed
 }
 
 // Sendable reports whether Batch would return an entry.
@@ -136,7 +136,7 @@ func (o *Outbox) last() uint64 { return o.durable + uint64(len(o.sent)) }
 
 // hasRoom reports whether there is an unsent entry that may be sent.
 func (o *Outbox) hasRoom() bool {
-	return len(o.unsent) > 0 && len(o.sent) < o.config.Sent && (len(o.sent) == 0 || !o.exceeds(o.sent))
+	return len(o.unsent) > 0 && len(o.sent) < o.config.Sent && (len(o.sent) == 0 || !o.exceedsMemory(o.sent))
 }
 
 // numberNext assigns the next number to the oldest unsent entry. It returns false if there is none, or no room.
@@ -153,4 +153,4 @@ func (o *Outbox) numberNext() bool {
 }
 
 // resendAll restarts sending after the durable mark.
-func (o *Outbox) resendAll(now time.Duration) { o.cursor, o.wanted, o.progress = o.durable+1, 0, now }
+func (o *Outbox) resendAll(now time.Duration) { o.cursor, o.wanted, o.progressAt = o.durable+1, 0, now }

@@ -270,7 +270,7 @@ func TestBuffersAreBoundedInBytes(t *testing.T) {
 		box.Cut(now)
 		box.Batch(now, 1)
 		box.Settle(false)
-		largest := 3*8*2*MaxBins + entryBase // the entry that exceeds the bound is kept
+		largest := 3*8*2*MaxBins + entryBaseBytes // the entry that exceeds the bound is kept
 		require.LessOrEqual(t, memoryOf(box.sent), limit/2+largest)
 		require.LessOrEqual(t, memoryOf(box.unsent), limit/2+largest)
 	}

@@ -112,7 +112,7 @@ func Reconcile(totals *Books, plans []Plan) Reconciliation {
 		r.Sum.add(&row.line)
 	}
 	r.Share.Samples = totals.Applied.Sent()
-	r.Share.Lacking = capped(r.Sum.Refused.Sent(), r.Sum.Unknown)
+	r.Share.Lacking = saturatingAdd(r.Sum.Refused.Sent(), r.Sum.Unknown)
 	r.Share.Uncounted = r.Sum.Uncounted
 	return r
 }
@@ -148,7 +148,7 @@ func (l *Line) balance(attempts []*Account, plan Plan) {
 	for _, a := range attempts {
 		l.Applied, _ = l.Applied.Add(a.Applied) // cannot overflow: the Collector checked all of them
 		l.Refused, _ = l.Refused.Add(a.Refused)
-		l.Unknown = capped(l.Unknown, a.Unknown)
+		l.Unknown = saturatingAdd(l.Unknown, a.Unknown)
 		l.Uncounted = l.Uncounted || a.Uncounted
 		if a.Closed && !a.Final {
 			remainder = true
@@ -162,7 +162,7 @@ func (l *Line) balance(attempts []*Account, plan Plan) {
 	}
 	known := l.Applied.Planned() + l.Refused.Planned()
 	if plan.Uncounted {
-		l.Planned = capped(known, l.Unknown)
+		l.Planned = saturatingAdd(known, l.Unknown)
 		l.UserTime, l.UserTimeLost = plan.UserTime, plan.UserTimeLost
 		l.UserTimeStalled, l.LongestStall = plan.UserTimeStalled, plan.LongestStall
 		l.Uncounted = l.Uncounted || l.Open > 0 // an open attempt may have executed any number more
@@ -202,7 +202,7 @@ func (l *Line) add(m *Line) {
 	l.Refused, _ = l.Refused.Add(m.Refused)
 	l.WorkerLost += m.WorkerLost
 	l.NotRun += m.NotRun
-	l.Unknown = capped(l.Unknown, m.Unknown)
+	l.Unknown = saturatingAdd(l.Unknown, m.Unknown)
 	l.Uncounted = l.Uncounted || m.Uncounted
 	l.Missing += m.Missing
 	l.Excess += m.Excess
@@ -210,12 +210,12 @@ func (l *Line) add(m *Line) {
 	l.Broken += m.Broken
 	l.UserTime += m.UserTime
 	l.UserTimeLost += m.UserTimeLost
-	l.UserTimeStalled = capped(l.UserTimeStalled, m.UserTimeStalled)
+	l.UserTimeStalled = saturatingAdd(l.UserTimeStalled, m.UserTimeStalled)
 	l.LongestStall = max(l.LongestStall, m.LongestStall)
 }
 
-// capped returns a + b, at most 2^64-1: a bound computed from a peer's numbers must not wrap around.
-func capped(a, b uint64) uint64 {
+// saturatingAdd returns a + b, at most 2^64-1: a bound computed from a peer's numbers must not wrap around.
+func saturatingAdd(a, b uint64) uint64 {
 	sum, carry := bits.Add64(a, b, 0)
 	if carry != 0 {
 		return math.MaxUint64

@@ -53,7 +53,7 @@ func TestAttemptsOfAShardAreOpenedOneAfterAnother(t *testing.T) {
 // if it accounts for every planned arrival.
 func TestTheResponseToACloseShowsWhatWasRefused(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	c.Apply(s.report(0, 5), testSource, at(0))
 	answer := Statement{s.stream, Counts{OK: 7, Failed: 1}, 9}
 	require.ErrorIs(t, c.Answer(answer, testSource), ErrStream, "it is not closed")
@@ -137,7 +137,7 @@ func TestReconciliationAccountsForEveryPlannedArrival(t *testing.T) {
 		},
 		"nobody ran it": {nil, Line{Missing: 100}, false},
 	} {
-		t.Run(name, func(t *testing.T) { reconciled(t, c.accounts, c.want, c.balanced) })
+		t.Run(name, func(t *testing.T) { requireReconciled(t, c.accounts, c.want, c.balanced) })
 	}
 }
 
@@ -171,7 +171,7 @@ func TestSeveralAttemptsOfAShardAddUp(t *testing.T) {
 			Line{Applied: Counts{OK: 100}}, true,
 		},
 	} {
-		t.Run(name, func(t *testing.T) { reconciled(t, c.accounts, c.want, c.balanced) })
+		t.Run(name, func(t *testing.T) { requireReconciled(t, c.accounts, c.want, c.balanced) })
 	}
 }
 
@@ -182,8 +182,8 @@ func attempt(number uint32) Stream {
 	return s
 }
 
-// reconciled compares a shard of 100 planned arrivals with what its attempts account for.
-func reconciled(t *testing.T, accounts []Account, want Line, balanced bool) {
+// requireReconciled compares a shard of 100 planned arrivals with what its attempts account for.
+func requireReconciled(t *testing.T, accounts []Account, want Line, balanced bool) {
 	accounting := Books{Accounts: accounts}
 	r := Reconcile(&accounting, []Plan{{Datacenter: "east", Workflow: "browse", Arrivals: 100}})
 	want.Datacenter, want.Workflow, want.Planned = "east", "browse", 100
@@ -199,7 +199,7 @@ func reconciled(t *testing.T, accounts []Account, want Line, balanced bool) {
 
 func TestUnknownRequestsAreReportedEvenWithoutAPlannedCount(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s, fine := opened(t, c, 0), opened(t, c, 1)
+	s, fine := openReporter(t, c, 0), openReporter(t, c, 1)
 	c.Apply(s.report(0, 5), testSource, at(0))
 	whole := fine.report(0, 2)
 	whole.Final = true
@@ -226,7 +226,7 @@ func TestUnknownRequestsAreReportedEvenWithoutAPlannedCount(t *testing.T) {
 
 func TestCoverageSaysWhichWindowsHaveNoEntry(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s, silent, young := opened(t, c, 0), opened(t, c, 1), opened(t, c, 2)
+	s, silent, young := openReporter(t, c, 0), openReporter(t, c, 1), openReporter(t, c, 2)
 	c.Apply(s.report(0, 1), testSource, at(0))
 	c.Apply(s.report(0, 1), testSource, at(0)) // the same window counts once
 	merged := s.report(3, 2)
@@ -248,10 +248,10 @@ func TestEveryMessageRoundTripsThroughItsEncoding(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
 		for range 3 {
-			m.flow(t)
-			m.hint(t)
+			m.runWithoutFaults(t)
+			m.sendProgressHint(t)
 		}
-		windows := m.owner.TakeAll(m.clock.At(m.now))
+		windows := m.underTest.TakeAll(m.clock.At(m.now))
 		for _, w := range windows {
 			var back Window
 			b := wire.Marshal(w)
@@ -259,18 +259,18 @@ func TestEveryMessageRoundTripsThroughItsEncoding(t *testing.T) {
 			require.Equal(t, b, wire.Marshal(&back))
 			require.Equal(t, w.Counts(), back.Counts())
 		}
-		accounting := m.owner.Books()
+		accounting := m.underTest.Books()
 		var back Books
 		require.NoError(t, wire.Unmarshal(wire.Marshal(&accounting), &back))
 		require.Equal(t, wire.Marshal(&accounting), wire.Marshal(&back))
 		require.Equal(t, accounting.Accounts, back.Accounts)
 		require.Equal(t, accounting.Results, back.Results)
-		for _, total := range m.owner.Totals() {
+		for _, total := range m.underTest.Totals() {
 			var again Total
 			require.NoError(t, wire.Unmarshal(wire.Marshal(&total), &again))
 			require.Equal(t, total.Tally.Counts, again.Tally.Counts)
 		}
-		statement := m.workers[0].box.Statement()
+		statement := m.workers[0].workerOutbox.Statement()
 		var same Statement
 		require.NoError(t, wire.Unmarshal(wire.Marshal(&statement), &same))
 		require.Equal(t, statement, same)
@@ -333,7 +333,7 @@ func TestArrivalsOfAShardThatNeverStartedDoNotCountAsMissing(t *testing.T) {
 	require.False(t, r.Balanced(), "it may still be started")
 	require.EqualValues(t, 20, r.Sum.Missing)
 
-	opened(t, c, 0)
+	openReporter(t, c, 0)
 	accounting, plan.NotRun = c.Books(), true
 	r = Reconcile(&accounting, []Plan{plan})
 	require.EqualValues(t, 20, r.Sum.Missing, "it was started")
@@ -360,7 +360,7 @@ func TestNotSentByReasonYieldsEachReasonOnce(t *testing.T) {
 
 func TestAStreamThatNeverReportedLacksAllItsWindows(t *testing.T) {
 	c := newTestCollector(t, testStart)
-	s := opened(t, c, 0)
+	s := openReporter(t, c, 0)
 	_, err := c.Close(s.stream, Due{}, at(3))
 	require.NoError(t, err)
 	a := c.Books().Accounts[0]

@@ -54,7 +54,7 @@ func (r *Requests) memory() int {
 	if r == nil {
 		return 0
 	}
-	return entryBase + r.Measures.memory() + r.Causes.memory() + r.Active.memory()
+	return entryBaseBytes + r.Measures.memory() + r.Causes.memory() + r.Active.memory()
 }
 
 // InRequests returns the measurements per request: the arrivals, or the requests of iterations. Every figure that

@@ -19,13 +19,13 @@ type Coder struct {
 	decoding bool
 
 	// Decoding only.
-	next     int            // the number of the next field in buf, 0 if there is none
-	kind     protowire.Type // its wire type
-	stored   bool           // the input is stored data, to which MaxDepth and MaxElements do not apply
-	depth    int
-	elements int // decoded so far, in all lists
-	err      error
-	recent   *recentStrings // cache of decoded strings; nil unless the caller has passed a Scratch
+	next          int            // the number of the next field in buf, 0 if there is none
+	kind          protowire.Type // its wire type
+	decodesStored bool           // the input is stored data, to which MaxDepth and MaxElements do not apply
+	depth         int
+	elements      int // decoded so far, in all lists
+	err           error
+	recent        *recentStrings // cache of decoded strings; nil unless the caller has passed a Scratch
 }
 
 // Decoding reports whether the message is being decoded, for the rare field whose form in memory differs from its
@@ -167,11 +167,11 @@ func (c *Coder) fail(n int, reason string) {
 
 // tag writes the tag of field n.
 func (c *Coder) tag(n int, kind protowire.Type) {
-	c.put(uint64(n)<<3 | uint64(kind))
+	c.writeVarint(uint64(n)<<3 | uint64(kind))
 }
 
-// put writes a varint. Unlike protowire's function, it is inlined.
-func (c *Coder) put(v uint64) {
+// writeVarint writes a varint. Unlike protowire's function, it is inlined.
+func (c *Coder) writeVarint(v uint64) {
 	for ; v >= 0x80; v >>= 7 {
 		c.buf = append(c.buf, byte(v)|0x80)
 	}

@@ -19,5 +19,5 @@ func FuzzUnmarshal(f *testing.F) {
 		Maybe: &inner{}, List: []inner{{Name: name(strings.Repeat("x", 200))}}, Last: 300,
 	})
 	need.AddSeeds(f, []byte{}, full, field(16, "\x12\x05a"), []byte{0x88, 0x00, 0x01})
-	f.Fuzz(func(t *testing.T, b []byte) { canonical(t, b) })
+	f.Fuzz(func(t *testing.T, b []byte) { requireCanonical(t, b) })
 }

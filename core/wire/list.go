@@ -19,7 +19,7 @@ func List[T any, P pointer[T]](c *Coder, n int, list *[]T) {
 		return
 	}
 	*list = nil
-	for body, ok := c.first(n); ok; body, ok = c.another(n) {
+	for body, ok := c.firstElement(n); ok; body, ok = c.nextElement(n) {
 		if *list == nil {
 			*list = make([]T, 0, c.capacity(n))
 		}
@@ -28,8 +28,8 @@ func List[T any, P pointer[T]](c *Coder, n int, list *[]T) {
 	}
 }
 
-// first reads the first element of list n, if there is one.
-func (c *Coder) first(n int) (b []byte, ok bool) {
+// firstElement reads the first element of list n, if there is one.
+func (c *Coder) firstElement(n int) (b []byte, ok bool) {
 	c.visit(n)
 	if !c.mayHave(n) || !c.seek(n, protowire.BytesType) {
 		return nil, false
@@ -37,8 +37,8 @@ func (c *Coder) first(n int) (b []byte, ok bool) {
 	return c.element(n)
 }
 
-// another reads the next element of list n, if there is one.
-func (c *Coder) another(n int) (b []byte, ok bool) {
+// nextElement reads the next element of list n, if there is one.
+func (c *Coder) nextElement(n int) (b []byte, ok bool) {
 	if c.err != nil {
 		return nil, false
 	}
@@ -55,7 +55,7 @@ func (c *Coder) another(n int) (b []byte, ok bool) {
 
 func (c *Coder) element(n int) (b []byte, ok bool) {
 	c.elements++
-	if c.elements > MaxElements && !c.stored {
+	if c.elements > MaxElements && !c.decodesStored {
 		c.fail(n, fmt.Sprintf("more than %d elements in all lists", MaxElements))
 		return nil, false
 	}
@@ -66,7 +66,7 @@ func (c *Coder) element(n int) (b []byte, ok bool) {
 func (c *Coder) capacity(n int) int {
 	tag := protowire.EncodeTag(protowire.Number(n), protowire.BytesType)
 	count, maximum := 1, MaxElements-c.elements+1
-	for b := c.buf; count < maximum || c.stored; count++ {
+	for b := c.buf; count < maximum || c.decodesStored; count++ {
 		got, size := protowire.ConsumeVarint(b)
 		if size < 0 || got != tag {
 			break

@@ -50,7 +50,7 @@ func Unmarshal(b []byte, m Message) error {
 // UnmarshalStored is Unmarshal for what this program has stored itself. MaxDepth and MaxElements, which protect from
 // peers, do not apply: what could be written can be read.
 func UnmarshalStored(b []byte, m Message) error {
-	return (&Coder{stored: true}).unmarshal(b, m)
+	return (&Coder{decodesStored: true}).unmarshal(b, m)
 }
 
 func (c *Coder) unmarshal(b []byte, m Message) error {

@@ -105,7 +105,7 @@ func (c *Coder) decode(n int, m Message, body []byte) {
 	rest, next, kind, visited := c.buf, c.next, c.kind, c.visited
 	failed := c.err != nil
 	c.depth++
-	if c.depth > MaxDepth && !c.stored {
+	if c.depth > MaxDepth && !c.decodesStored {
 		c.fail(n, fmt.Sprintf("nested more than %d deep", MaxDepth))
 	} else {
 		c.open(body)

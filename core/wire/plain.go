@@ -191,7 +191,7 @@ func (c *Coder) plainPointer(n int, v reflect.Value) {
 		return
 	}
 	v.SetZero()
-	for body, ok := c.first(n); ok; body, ok = c.another(n) {
+	for body, ok := c.firstElement(n); ok; body, ok = c.nextElement(n) {
 		if !v.IsNil() {
 			c.Fail("repeated")
 			return
@@ -211,7 +211,7 @@ func (c *Coder) plainSlice(n int, v reflect.Value) {
 		return
 	}
 	v.SetZero()
-	for body, ok := c.first(n); ok; body, ok = c.another(n) {
+	for body, ok := c.firstElement(n); ok; body, ok = c.nextElement(n) {
 		v.Grow(1)
 		v.SetLen(v.Len() + 1)
 		c.decode(n, messageOf(v.Index(v.Len()-1)), body)
@@ -234,7 +234,7 @@ func (c *Coder) plainMap(n int, v reflect.Value) {
 	}
 	v.SetZero()
 	previous := reflect.New(key.Type()).Elem()
-	for body, ok := c.first(n); ok; body, ok = c.another(n) {
+	for body, ok := c.firstElement(n); ok; body, ok = c.nextElement(n) {
 		value.SetZero()
 		c.decode(n, plainFields{key, value}, body)
 		if v.IsNil() {

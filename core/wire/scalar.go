@@ -101,7 +101,7 @@ func Int[I ~int8 | ~int16 | ~int32 | ~int64 | ~int](c *Coder, n int, v *I) {
 // putVarint writes field n, which is being visited and is not zero.
 func (c *Coder) putVarint(n int, v uint64) {
 	c.tag(n, protowire.VarintType)
-	c.put(v)
+	c.writeVarint(v)
 }
 
 // getVarint reads field n, which is being visited. It is inlined, so that an absent field costs no call.
@@ -126,7 +126,7 @@ func (c *Coder) readVarint(n int) uint64 {
 		return uint64(v)
 	}
 	v, ok := c.consume(n)
-	if !ok || !c.present(n, v != 0) {
+	if !ok || !c.finishSingular(n, v != 0) {
 		return 0
 	}
 	return v
@@ -151,15 +151,15 @@ func (c *Coder) getFixed(n int) uint64 {
 		return 0
 	}
 	c.buf = c.buf[size:]
-	if !c.present(n, v != 0) {
+	if !c.finishSingular(n, v != 0) {
 		return 0
 	}
 	return v
 }
 
-// present finishes a field that may occur only once and only with a nonzero value: the canonical form of zero is
+// finishSingular finishes a field that may occur only once and only with a nonzero value: the canonical form of zero is
 // absence.
-func (c *Coder) present(n int, nonzero bool) bool {
+func (c *Coder) finishSingular(n int, nonzero bool) bool {
 	if !nonzero {
 		c.fail(n, "a zero value is written out")
 		return false

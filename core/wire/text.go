@@ -12,7 +12,7 @@ func (c *Coder) Bytes(n int, v *[]byte) {
 	c.visit(n)
 	if len(*v) != 0 {
 		c.tag(n, protowire.BytesType)
-		c.put(uint64(len(*v)))
+		c.writeVarint(uint64(len(*v)))
 		c.buf = append(c.buf, *v...)
 	}
 }
@@ -29,7 +29,7 @@ func Text[S ~string](c *Coder, n int, v *S) {
 	c.visit(n)
 	if len(*v) != 0 {
 		c.tag(n, protowire.BytesType)
-		c.put(uint64(len(*v)))
+		c.writeVarint(uint64(len(*v)))
 		c.buf = append(c.buf, *v...)
 	}
 }
@@ -40,7 +40,7 @@ func (c *Coder) getBytes(n int) []byte {
 		return nil
 	}
 	b, ok := c.take(n)
-	if !ok || !c.present(n, len(b) != 0) {
+	if !ok || !c.finishSingular(n, len(b) != 0) {
 		return nil
 	}
 	return b
@@ -60,7 +60,7 @@ func Texts[S ~string](c *Coder, n int, list *[]S) {
 		return
 	}
 	*list = nil
-	for b, ok := c.first(n); ok; b, ok = c.another(n) {
+	for b, ok := c.firstElement(n); ok; b, ok = c.nextElement(n) {
 		if *list == nil {
 			*list = make([]S, 0, c.capacity(n))
 		}
@@ -81,7 +81,7 @@ func (c *Coder) Uint64s(n int, list *[]uint64) {
 	}
 	start := c.begin(n)
 	for _, v := range *list {
-		c.put(v)
+		c.writeVarint(v)
 	}
 	c.end(start)
 }

@@ -171,8 +171,8 @@ func known(t require.TestingT, s schema, b []byte) (kept []byte) {
 	return kept
 }
 
-// canonical checks that b is either refused or, except for unknown fields, exactly the encoding of its value.
-func canonical(t require.TestingT, b []byte) {
+// requireCanonical checks that b is either refused or, except for unknown fields, exactly the encoding of its value.
+func requireCanonical(t require.TestingT, b []byte) {
 	var m outer
 	if err := wire.Unmarshal(b, &m); err != nil {
 		require.ErrorIs(t, err, wire.ErrMalformed)
@@ -199,6 +199,6 @@ func TestOnlyTheCanonicalEncodingOfAValueIsAccepted(t *testing.T) {
 				b = append(b[:at], append([]byte{rapid.Byte().Draw(t, "byte")}, b[at:]...)...)
 			}
 		}
-		canonical(t, b)
+		requireCanonical(t, b)
 	})
 }

@@ -23,37 +23,37 @@ var (
 	errCutOff   = errors.New("no manager responded for too long")
 	errNoGate   = errors.New("no gate responded")
 	errDeadline = errors.New("the job's deadline passed")
-	errLeft     = errors.New("it was asked to stop")
+	errShutdown = errors.New("it was asked to stop")
 )
 
 // attempt is one attempt of a shard that this worker runs. Its engine sends the load, in a task of its own. The streams
 // task (Worker.streamsLoop) owns the attempt; the engine's task uses only the tally, the provided values, the changes,
 // mayRelease and the context.
 type attempt struct {
-	worker      *Worker
-	run         protocol.Run
-	outbox      *stats.Outbox // holds the entries until the gate acknowledges them
-	windows     stats.Config
-	planClock   planClock     // a monotonic clock that also counts the time for which the machine was suspended
-	clock       stats.Clock   // the job's clock; it takes instants of planClock
-	clockAhead  time.Duration // how far the wall clock was ahead of the job's clock
-	tally       load.Tally    // where the engine records its requests
-	recorded    stats.Tally   // recorded since the last call of absorb; empty in between
-	inFlight    inFlight      // estimates how long the requests in flight have waited
-	soFar       soFar         // all that the attempt has measured so far
-	window      int64         // the window of the last call of absorb
-	hasSteps    bool          // its engine has recorded steps, or requests of iterations
-	hasParts    bool          // its entries may have stats.Entry.Measured or stats.Entry.Waiting
-	hasFailures bool          // it has recorded failures with their replies
-	deadline    atomic.Int64  // core.Instant
-	began       core.Instant
-	lease       *lease   // allows it to send load while the manager acknowledges heartbeats
-	provided    provided // values from responses, for later workflows
-	changes     changes  // changes of the plan while it runs, such as a new rate or a pause
-	users       users    // the progress of its virtual users, if the plan has a fixed number of users
-	cancel      context.CancelFunc
-	callContext context.Context // ends when the attempt is forgotten; calls about it then end, too
-	forget      context.CancelFunc
+	worker          *Worker
+	run             protocol.Run
+	outbox          *stats.Outbox // holds the entries until the gate acknowledges them
+	windows         stats.Config
+	planClock       planClock     // a monotonic clock that also counts the time for which the machine was suspended
+	clock           stats.Clock   // the job's clock; it takes instants of planClock
+	clockAhead      time.Duration // how far the wall clock was ahead of the job's clock
+	tally           load.Tally    // where the engine records its requests
+	recorded        stats.Tally   // recorded since the last call of absorb; empty in between
+	inFlight        inFlight      // estimates how long the requests in flight have waited
+	soFar           soFar         // all that the attempt has measured so far
+	window          int64         // the window of the last call of absorb
+	hasSteps        bool          // its engine has recorded steps, or requests of iterations
+	hasExtraTallies bool          // its entries may have stats.Entry.Measured or stats.Entry.Waiting
+	hasFailures     bool          // it has recorded failures with their replies
+	deadline        atomic.Int64  // core.Instant
+	began           core.Instant
+	lease           *lease   // allows it to send load while the manager acknowledges heartbeats
+	provided        provided // values from responses, for later workflows
+	changes         changes  // changes of the plan while it runs, such as a new rate or a pause
+	users           users    // the progress of its virtual users, if the plan has a fixed number of users
+	cancel          context.CancelFunc
+	callContext     context.Context // ends when the attempt is forgotten; calls about it then end, too
+	forget          context.CancelFunc
 
 	state  attemptState
 	stream streamState
@@ -169,7 +169,7 @@ func (a *attempt) finish(err error) {
 	now := time.Duration(a.planClock.at(endedAt))
 	a.cancel()
 	a.worker.leases.release(a.lease)
-	a.absorb(core.Instant(now))
+	a.drainTally(core.Instant(now))
 	if errors.Is(err, context.Canceled) && a.cause != nil {
 		err = a.cause
 	}
@@ -225,7 +225,7 @@ func outcomeOf(err error) (state protocol.EndState, rest bool) {
 		return protocol.EndCompleted, false
 	case errors.Is(err, errCutOff), errors.Is(err, errNoGate):
 		return protocol.EndCutOff, true
-	case errors.Is(err, errLeft):
+	case errors.Is(err, errShutdown):
 		return protocol.EndLeft, true
 	case errors.Is(err, errDeadline), errors.Is(err, context.Canceled):
 		return protocol.EndStopped, false
@@ -234,11 +234,11 @@ func outcomeOf(err error) (state protocol.EndState, rest bool) {
 	}
 }
 
-// absorb moves what the engine has recorded since the last call into the outbox. The first call in a new window
+// drainTally moves what the engine has recorded since the last call into the outbox. The first call in a new window
 // attributes these counts to the previous window. now is an instant of planClock.
-func (a *attempt) absorb(now core.Instant) {
+func (a *attempt) drainTally(now core.Instant) {
 	defer a.recorded.Reset()                  // Reset keeps its memory
-	a.outbox.Follow(a.followed(now))          // the next entries report this progress
+	a.outbox.Follow(a.planProgress(now))      // the next entries report this progress
 	position, _ := a.tally.Drain(&a.recorded) // position is the number of arrivals that are due so far
 	a.hasSteps = a.hasSteps || a.recorded.HasIterations()
 	// Skip workloads that are Go functions: they record a request only when the next starts, so a pause would look like
@@ -250,7 +250,7 @@ func (a *attempt) absorb(now core.Instant) {
 	if a.run.Measure != nil {
 		a.soFar.add(&a.recorded)
 	}
-	a.hasParts = a.hasParts || a.recorded.Measured != nil || a.recorded.Waiting != nil
+	a.hasExtraTallies = a.hasExtraTallies || a.recorded.Measured != nil || a.recorded.Waiting != nil
 	for i := range a.recorded.Failures {
 		a.hasFailures = true
 		failure := &a.recorded.Failures[i]
@@ -268,8 +268,8 @@ func (a *attempt) absorb(now core.Instant) {
 	a.outbox.Advance(position)
 }
 
-// untilCut returns the time until the current window ends.
-func (a *attempt) untilCut(now core.Instant) time.Duration {
+// untilWindowEnds returns the time until the current window ends.
+func (a *attempt) untilWindowEnds(now core.Instant) time.Duration {
 	at := a.clock.At(time.Duration(a.planClock.at(now)))
 	return a.windows.End(a.windows.Index(at)).Sub(at)
 }

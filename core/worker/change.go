@@ -34,7 +34,7 @@ func (c *changes) offer(all []load.Change) {
 func (a *attempt) followChanges(next uint64) []load.Change {
 	c := &a.changes
 	all := *c.offered.Load()
-	if n := uint32(len(all)); n > c.following().Changes {
+	if n := uint32(len(all)); n > c.knownChanges().Changes {
 		c.followed.Store(&stats.Followed{Changes: n, From: next})
 		c.learned = append(c.learned, learned{a.run.Elapsed + a.planClock.Now().Sub(a.began), next})
 	}
@@ -58,7 +58,7 @@ func (c *changes) displaced(plan load.Plan) (n uint64) {
 	return n
 }
 
-func (c *changes) following() stats.Followed {
+func (c *changes) knownChanges() stats.Followed {
 	if f := c.followed.Load(); f != nil {
 		return *f
 	}
@@ -69,6 +69,6 @@ func (c *changes) following() stats.Followed {
 func (a *attempt) followedPlan() (plan load.Plan, planned uint64) {
 	plan = a.run.Plan
 	first := plan.Before(a.run.Elapsed)
-	plan.Changes = (*a.changes.offered.Load())[:max(len(plan.Changes), int(a.changes.following().Changes))]
+	plan.Changes = (*a.changes.offered.Load())[:max(len(plan.Changes), int(a.changes.knownChanges().Changes))]
 	return plan, max(plan.Arrivals(), first) - first
 }

@@ -19,8 +19,8 @@ type counters struct {
 	valuesDropped  atomic.Uint64
 }
 
-// group returns the non-zero counters, for the log.
-func (c *counters) group(commands *role.Commands) slog.Value {
+// logValue returns the non-zero counters, for the log.
+func (c *counters) logValue(commands *role.Commands) slog.Value {
 	return role.CounterGroup(c.list(commands)...)
 }
 

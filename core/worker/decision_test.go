@@ -70,7 +70,7 @@ func TestAnEnginesErrorDecidesHowItsAttemptEnded(t *testing.T) {
 	}{
 		{nil, protocol.EndCompleted, false},
 		{fmt.Errorf("engine: %w", errCutOff), protocol.EndCutOff, true},
-		{errLeft, protocol.EndLeft, true}, // The worker has shut down.
+		{errShutdown, protocol.EndLeft, true}, // The worker has shut down.
 		{errDeadline, protocol.EndStopped, false},
 		{context.Canceled, protocol.EndStopped, false},
 		{errors.New("no such host"), protocol.EndFailed, false},
@@ -115,7 +115,7 @@ func TestTheLevelSpacesPeriodicReports(t *testing.T) {
 }
 
 // absorbing returns the entries of an attempt. At each of the given instants, its engine records one request, and
-// attempt.absorb moves the recorded counts to the outbox.
+// attempt.drainTally moves the recorded counts to the outbox.
 func absorbing(t *testing.T, at ...core.Instant) []*stats.Entry {
 	windows := stats.DefaultConfig()
 	windows.Size = time.Second
@@ -129,7 +129,7 @@ func absorbing(t *testing.T, at ...core.Instant) []*stats.Entry {
 	for _, now := range at {
 		a.tally.Released(1)
 		a.tally.Done(load.Sample{Planned: now, Sent: now, End: now, Outcome: stats.OK})
-		a.absorb(now)
+		a.drainTally(now)
 		outbox.Cut(time.Duration(now)) // turns the counts of the windows that have ended into entries
 	}
 	outbox.Finish(time.Duration(at[len(at)-1]))

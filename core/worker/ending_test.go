@@ -31,15 +31,15 @@ func slowToStop(arrivals int) func(*Config) {
 // In these tests, the script plays the worker's manager, and s.at is the Worker under test. With s.times.NoGate, the
 // manager tells the worker that it has no gate, so that the worker stops its load (is cut off).
 func TestTheFirstReasonToStopDecidesHowAnAttemptEnds(t *testing.T) {
-	playExact(t, slowToStop(1), func(r *check.Run, s *stage) {
+	playWithoutDelays(t, slowToStop(1), func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		require.NoError(r, s.call(protocol.MethodStop, &protocol.Stop{Job: "j", Token: 5, Reason: protocol.EndStopped}))
-		s.times.NoGate = true
+		s.managerReply.NoGate = true
 		s.sleep(5 * time.Second)
 		require.Equal(r, protocol.EndStopped, s.ended[0].State)
 		require.Equal(r, []fact.StopReached{
 			{Stream: stats.Stream{Job: "j"}, Why: "job STOPPED"}, {Stream: testStream, Why: "job STOPPED"},
-		}, roletest.Facts[fact.StopReached](&s.seen))
+		}, roletest.Facts[fact.StopReached](&s.recorder))
 	})
 }
 
@@ -54,11 +54,11 @@ func TestACutOffAttemptNeedsASuccessorOnlyIfItsPlanHasLoadLeft(t *testing.T) {
 		"users have time left":   {users(time.Minute), true},
 		"the users' time is up":  {users(time.Second), false},
 	} {
-		playExact(t, slowToStop(10), func(r *check.Run, s *stage) {
+		playWithoutDelays(t, slowToStop(10), func(r *check.Run, s *stage) {
 			request := s.request(0)
 			request.Plan = c.plan
 			s.callRun(request)
-			s.times.NoGate = true
+			s.managerReply.NoGate = true
 			s.sleep(5 * time.Second)
 			require.Equal(r, c.rest, s.ended[0].Rest, name)
 			require.Equal(r, !c.rest, s.entries[len(s.entries)-1].Final, name)
@@ -76,14 +76,14 @@ func TestAnAttemptIsForgottenOnceNobodyNeedsAnythingOfIt(t *testing.T) {
 		"the gate does not know it":        {protocol.Mark{Ended: true}, false},
 		"the gate closes it":               {protocol.Mark{Closed: true}, false},
 	} {
-		playExact(t, nil, func(r *check.Run, s *stage) {
-			s.marking = false // The manager does not acknowledge entries by itself.
+		playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+			s.sendsMarks = false // The manager does not acknowledge entries by itself.
 			s.start(700 * time.Millisecond)
 			s.sleep(time.Second)
 			s.mark(c.mark)
 			s.sleep(time.Second)
 			require.Equal(r, c.kept, len(s.at.attempts) > 0, name)
-			require.Equal(r, c.mark.Closed, len(s.refused) > 0, name)
+			require.Equal(r, c.mark.Closed, len(s.refusedReports) > 0, name)
 		})
 	}
 }
@@ -97,7 +97,7 @@ func TestAnOutboxIsBoundedInBytes(t *testing.T) {
 		}
 		return nil
 	}
-	playExact(t, withEngine(engine), func(r *check.Run, s *stage) {
+	playWithoutDelays(t, withEngine(engine), func(r *check.Run, s *stage) {
 		s.level = backpressure.Reject
 		s.sleep(time.Second)
 		s.start(time.Minute)
@@ -108,20 +108,20 @@ func TestAnOutboxIsBoundedInBytes(t *testing.T) {
 }
 
 func TestAWorkerThatIsReplacedDuringShutdownKeepsItsShutdownDeadline(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.times.Assigned = true // the worker has allocated cores, so it must not exit yet
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+		s.managerReply.Assigned = true // the worker has allocated cores, so it must not exit yet
 		s.worker.Stop()
 		s.sleep(2 * time.Second)
-		requested := s.at.leftAt
-		s.conflict = true // Another process takes the worker's name.
+		requested := s.at.shutdownAt
+		s.nameTaken = true // Another process takes the worker's name.
 		s.sleep(2 * time.Second)
-		require.Equal(r, requested, s.at.leftAt)
+		require.Equal(r, requested, s.at.shutdownAt)
 		require.ErrorIs(r, s.result, ErrDisplaced)
 	})
 }
 
 func TestNothingIsSentAfterTheDeadline(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
 		request := s.request(time.Minute)
 		request.Deadline = 2 * time.Second
 		s.callRun(request)
@@ -132,14 +132,14 @@ func TestNothingIsSentAfterTheDeadline(t *testing.T) {
 }
 
 func TestAStoppedAttemptThatTheGateClosesReportsOnlyItsCounts(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.marking = false
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+		s.sendsMarks = false
 		s.start(time.Minute)
-		s.times.NoGate = true
+		s.managerReply.NoGate = true
 		s.sleep(3 * time.Second)
 		s.mark(protocol.Mark{Closed: true})
 		s.sleep(time.Second)
-		require.Len(r, s.refused, 1)
+		require.Len(r, s.refusedReports, 1)
 		require.Empty(r, s.ended)
 		require.Empty(r, s.at.attempts)
 	})

@@ -51,7 +51,7 @@ func (w *Worker) heartbeatLoop() {
 			c.registered = false
 			continue
 		default:
-			w.answered(&c, sent, &reply)
+			w.handleReply(&c, sent, &reply)
 			// If the manager has allocated none of its cores, a worker that shuts down is dismissed: it may exit.
 			if leaving && !reply.Assigned {
 				w.commands.Do(func() { w.dismissed = true }) // if the queue is full, the next reply repeats this
@@ -94,15 +94,15 @@ func (w *Worker) managerFailed(c *connection, err error) {
 	}
 }
 
-// answered handles the manager's reply to a registration or heartbeat that was sent at the instant sent.
-func (w *Worker) answered(c *connection, sent core.Instant, reply *protocol.ManagerReply) {
+// handleReply handles the manager's reply to a registration or heartbeat that was sent at the instant sent.
+func (w *Worker) handleReply(c *connection, sent core.Instant, reply *protocol.ManagerReply) {
 	c.failed, c.gateBoot, c.term = 0, reply.GateBoot, reply.Term
 	w.contact.Answered(w.env)
 	w.env.Note(fact.Heartbeat{Answered: true, At: sent}) // in the step that renews the leases: MustDo may wait
 	// The pulse is a reading of the manager's monotonic clock.
 	lost := c.watch.Take(reply.Pulse, sent, w.env.Now())
 	// The machine was suspended for the duration lost. That time counts against the leases, as it does at the manager.
-	w.leases.answered.Add(-int64(lost))
+	w.leases.lastAcked.Add(-int64(lost))
 	w.renewLeases(sent)
 	w.stops.Store(reply.Stops) // the cancellations of jobs that the manager keeps
 	if orders := reply.Stops; orders != nil {

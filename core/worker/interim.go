@@ -67,5 +67,5 @@ func (w *Worker) gatherInterim(now core.Instant) (due []measured.Interim) {
 	if len(due) > 0 {
 		w.nextInterim = now.Add(interimEvery)
 	}
-	return measured.Fit(due) // as many as fit into one message
+	return measured.FitMessage(due) // as many as fit into one message
 }

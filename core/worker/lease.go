@@ -17,7 +17,7 @@ import (
 // The heartbeat task renews leases, the task that manages the streams grants them, and the engines, which send the
 // load, check them from their own tasks.
 type leases struct {
-	answered atomic.Int64 // core.Instant at which the newest acknowledged heartbeat was sent
+	lastAcked atomic.Int64 // core.Instant at which the newest acknowledged heartbeat was sent
 
 	mu   sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	held []*lease
@@ -42,7 +42,7 @@ const never = core.Instant(-1 << 62)
 
 // silent returns the time since the newest acknowledged heartbeat was sent.
 func (l *leases) silent(now core.Instant) time.Duration {
-	return now.Sub(core.Instant(l.answered.Load()))
+	return now.Sub(core.Instant(l.lastAcked.Load()))
 }
 
 // grant begins a lease. It returns nil if the newest acknowledged heartbeat was sent longer ago than silence.
@@ -84,7 +84,7 @@ func (l *leases) renew(now, sent core.Instant) (late bool) {
 			x.noGate.Store(false)
 		}
 	}
-	l.answered.Store(int64(sent))
+	l.lastAcked.Store(int64(sent))
 	return late
 }
 
@@ -101,7 +101,7 @@ func (l *leases) refusedWithoutGate() {
 func (l *leases) revoke() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.answered.Store(int64(never))
+	l.lastAcked.Store(int64(never))
 }
 
 // interval returns the time between heartbeats: wanted, or less if the leases would otherwise not survive an

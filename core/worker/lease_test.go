@@ -49,22 +49,22 @@ func TestHeartbeatsAreOftenEnoughForEveryLease(t *testing.T) {
 
 func TestTheManagerSetsHowLongLoadRunsWithoutAResponse(t *testing.T) {
 	for _, silence := range []time.Duration{3 * time.Second, 25 * time.Second} {
-		playAll(t, func(r *check.Run, s *stage) {
+		playSeeds(t, func(r *check.Run, s *stage) {
 			request := s.request(time.Minute) // The stage is a worker with a scripted manager.
 			request.Silence = silence
 			s.callRun(request)
 			s.sleep(2 * time.Second)
-			s.deaf = true // the manager stops responding to heartbeats
+			s.ignoresBeats = true // the manager stops responding to heartbeats
 			s.sleep(40 * time.Second)
-			require.Less(r, s.released.Sub(s.lastReport), silence, "no request is sent after the lease has expired")
-			require.Greater(r, s.released.Sub(s.lastReport), silence-time.Second, "the load runs until then")
+			require.Less(r, s.lastRequestAt.Sub(s.lastAckedAt), silence, "no request is sent after the lease has expired")
+			require.Greater(r, s.lastRequestAt.Sub(s.lastAckedAt), silence-time.Second, "the load runs until then")
 		})
 	}
 }
 
 func TestHeartbeatsComeAtTheManagersInterval(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.times.Heartbeat, s.times.Silence = 100*time.Millisecond, time.Second
+	playSeeds(t, func(r *check.Run, s *stage) {
+		s.managerReply.Heartbeat, s.managerReply.Silence = 100*time.Millisecond, time.Second
 		s.sleep(2 * time.Second) // the response to the next heartbeat carries the interval
 		before := s.beats
 		s.sleep(2 * time.Second)
@@ -73,20 +73,20 @@ func TestHeartbeatsComeAtTheManagersInterval(t *testing.T) {
 }
 
 func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
+	playSeeds(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		s.sleep(2 * time.Second)
-		s.times.NoGate, s.marking = true, false // the manager reports no gate, and no entry is acknowledged
+		s.managerReply.NoGate, s.sendsMarks = true, false // the manager reports no gate, and no entry is acknowledged
 		s.sleep(3 * time.Second)
 		sent := s.sent
 		require.Less(r, sent, 50)
 		s.sleep(10 * time.Second)
 		require.Equal(r, sent, s.sent)
-		require.Len(r, s.ends, 1)
-		require.Equal(r, protocol.EndCutOff, s.ends[0].State)
+		require.Len(r, s.endFacts, 1)
+		require.Equal(r, protocol.EndCutOff, s.endFacts[0].State)
 		// s.ends has the facts that load has ended, and s.ended the worker's reports of that to its manager.
 		require.Empty(r, s.ended, "what was measured is kept until a gate has it")
-		s.times.NoGate, s.marking = false, true
+		s.managerReply.NoGate, s.sendsMarks = false, true
 		s.sleep(5 * time.Second)
 		require.Len(r, s.ended, 1)
 		require.True(r, s.ended[0].Rest) // A successor may run the rest of the plan.
@@ -99,15 +99,15 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 // A reply that the manager has no gate stops only the attempts that began before the heartbeat was sent.
 // The manager may have responded to a heartbeat before its gate returned, and then requested an attempt.
 func TestWhatBeganAfterAHeartbeatIsNotStoppedByItsAnswer(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
+	playSeeds(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)
 		s.sleep(time.Second)
 		began := s.at.attempts[0].began // s.at is the Worker under test.
 		s.at.commands.Do(func() { s.at.stopWithoutGate(began) })
 		s.sleep(3 * time.Second)
-		require.Empty(r, s.ends)
+		require.Empty(r, s.endFacts)
 		s.at.commands.Do(func() { s.at.stopWithoutGate(began + 1) })
 		s.sleep(3 * time.Second)
-		require.Len(r, s.ends, 1)
+		require.Len(r, s.endFacts, 1)
 	})
 }

@@ -19,8 +19,8 @@ func (w *Worker) startLeaving() {
 	if w.leaving.Begun() {
 		return
 	}
-	w.leftAt = w.env.Now()
-	w.leaving.Begin(w.leftAt, w.config.StopWithin)
+	w.shutdownAt = w.env.Now()
+	w.leaving.Begin(w.shutdownAt, w.config.StopWithin)
 	w.draining.Store(true)
 	w.wakeHeartbeat.Notify() // tell the manager at once to send no new work
 }
@@ -32,7 +32,7 @@ func (w *Worker) leave(now core.Instant) {
 	}
 	if w.leaving.HalfOver(now) { // Running work gets the first half of the time to finish.
 		for _, a := range w.attempts {
-			a.stop("the worker leaves", errLeft)
+			a.stop("the worker leaves", errShutdown)
 		}
 	}
 	waits := ""
@@ -64,7 +64,7 @@ func (w *Worker) untilManagerGivenUp(now core.Instant) time.Duration {
 	case w.dismissed || w.replaced: // dismissed: the manager needs nothing more of this worker.
 		return 0
 	}
-	answered := max(w.leftAt, core.Instant(w.leases.answered.Load()))
+	answered := max(w.shutdownAt, core.Instant(w.leases.lastAcked.Load()))
 	return max(answered.Add(answersWaitedFor*w.config.Heartbeat).Sub(now), 0)
 }
 

@@ -13,14 +13,14 @@ import (
 // A manager that does not know of the shutdown yet may allocate cores of the worker. If the worker ended at once, the
 // job would wait for a process that has ended.
 func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
+	playSeeds(t, func(r *check.Run, s *stage) {
 		// s.times is the manager's response to each heartbeat, and s.beat is the worker's latest heartbeat. Assigned
 		// means that cores of the worker are allocated.
-		s.times.Assigned = check.Draw(r, "a job was just allocated", true, false)
+		s.managerReply.Assigned = check.Draw(r, "a job was just allocated", true, false)
 		s.worker.Stop()
 		s.sleep(300 * time.Millisecond)
-		require.True(r, s.beat.Leaving)
-		if !s.times.Assigned {
+		require.True(r, s.lastHeartbeat.Leaving)
+		if !s.managerReply.Assigned {
 			require.Empty(r, s.worker.Tasks())
 			return
 		}
@@ -29,15 +29,15 @@ func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
 		// The worker declines because it is leaving. Rest lets a successor run the rest of the plan.
 		declined := protocol.Running{Ended: true, State: protocol.EndLeft, Rest: true}
 		require.Equal(r, declined, s.callRun(s.request(time.Minute)))
-		s.times.Assigned = false
+		s.managerReply.Assigned = false
 		s.sleep(1500 * time.Millisecond)
 		require.Empty(r, s.worker.Tasks())
 	})
 }
 
 func TestAnIdleWorkerDoesNotWaitForASilentManager(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
-		s.deaf = true // heartbeats get no response
+	playSeeds(t, func(r *check.Run, s *stage) {
+		s.ignoresBeats = true // heartbeats get no response
 		s.worker.Stop()
 		s.sleep(time.Second)
 		require.NotEmpty(r, s.worker.Tasks())

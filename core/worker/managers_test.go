@@ -58,61 +58,61 @@ func (s *stage) addStandby() *standby {
 func withStandby(c *Config) { c.Standbys = []core.Address{"p:2"} }
 
 func TestAWorkerTurnsToTheStandbyAfterTwoHeartbeatsWithoutAResponse(t *testing.T) {
-	playExact(t, withStandby, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, withStandby, func(r *check.Run, s *stage) {
 		other := s.addStandby()
 		other.reply = &protocol.ManagerReply{Term: 2}
 		s.sleep(500 * time.Millisecond)
-		s.deaf = true // heartbeats get no response
+		s.ignoresBeats = true // heartbeats get no response
 		s.sleep(2 * time.Second)
 		require.Zero(r, other.registrations)
 		s.sleep(2 * time.Second)
 		require.Equal(r, 1, other.registrations)
-		require.NoError(r, s.seen.Logged("INFO connected to the manager at p:1 or p:2"), "a failover is no problem")
+		require.NoError(r, s.recorder.Logged("INFO connected to the manager at p:1 or p:2"), "a failover is no problem")
 	})
 }
 
 func TestAManagerOfAnEarlierTermRenewsNoLease(t *testing.T) {
-	playExact(t, withStandby, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, withStandby, func(r *check.Run, s *stage) {
 		other := s.addStandby()
-		s.times.Term = 5
+		s.managerReply.Term = 5
 		// Both managers now reply with a term below the 5 that the worker has seen.
 		s.sleep(1500 * time.Millisecond)
-		s.times.Term, other.reply = 4, &protocol.ManagerReply{Term: 3}
-		renewed := s.lastReport
+		s.managerReply.Term, other.reply = 4, &protocol.ManagerReply{Term: 3}
+		renewed := s.lastAckedAt
 		s.sleep(9 * time.Second)
 		// s.at is the Worker under test.
 		require.NoError(r, s.at.Ready(), "another manager may be about to lead")
 		s.sleep(11 * time.Second)
-		require.Equal(r, renewed, s.lastReport)
+		require.Equal(r, renewed, s.lastAckedAt)
 		require.ErrorContains(r, s.at.Ready(), errOutdated.Error())
 		require.GreaterOrEqual(r, other.registrations, 9, "it tries one of them in every heartbeat interval")
 	})
 }
 
 func TestAWorkerRegistersAtOnceWhenItsManagerDoesNotKnowIt(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
 		s.sleep(500 * time.Millisecond)
-		s.unknown = true // the manager forgets the worker until the worker registers again
+		s.workerUnknown = true // the manager forgets the worker until the worker registers again
 		s.sleep(600 * time.Millisecond)
-		require.False(r, s.unknown)
+		require.False(r, s.workerUnknown)
 	})
 }
 
 func TestRegistrationsWaitLongerForASlowManagerAndPauseForOneThatRefuses(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.unknown, s.slow = true, 1500*time.Millisecond
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+		s.workerUnknown, s.slow = true, 1500*time.Millisecond
 		s.sleep(10 * time.Second)
 		require.Equal(r, 3, s.registrations, "the one at its start, one that timed out, and one that did not")
 	})
-	playExact(t, func(c *Config) { c.Heartbeat = 100 * time.Millisecond }, func(r *check.Run, s *stage) {
-		s.unknown, s.refusal = true, rpc.Busy
+	playWithoutDelays(t, func(c *Config) { c.Heartbeat = 100 * time.Millisecond }, func(r *check.Run, s *stage) {
+		s.workerUnknown, s.refusal = true, rpc.Busy
 		s.sleep(time.Minute)
 		require.InDelta(r, 60, s.registrations, 25, "it waits a second on average")
 	})
 }
 
 func TestARareBranchRegistersInsteadOfEachHeartbeat(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
 		s.sleep(5 * time.Second)
 		require.Zero(r, s.beats)
 		require.GreaterOrEqual(r, s.registrations, 5)
@@ -120,8 +120,8 @@ func TestARareBranchRegistersInsteadOfEachHeartbeat(t *testing.T) {
 }
 
 func TestAWorkerRetriesARegistrationThatItsBusyTaskHasDelayed(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.unknown = true
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+		s.workerUnknown = true
 		s.at.commands.Do(func() { _ = s.at.env.Sleep(s.at.ctx, 5*time.Second) })
 		s.sleep(4 * time.Second)
 		require.Equal(r, 1, s.registrations, "it does not register without its streams")
@@ -134,7 +134,7 @@ func TestAWorkerRetriesARegistrationThatItsBusyTaskHasDelayed(t *testing.T) {
 func TestLoadThatStopsNamesTheGateIfAManagerHadNone(t *testing.T) {
 	// Each expected error is mapped to whether the gate comes back before the manager stops responding.
 	for want, returns := range map[string]bool{"no gate responded": false, "no manager responded for too long": true} {
-		playExact(t, withStandby, func(r *check.Run, s *stage) {
+		playWithoutDelays(t, withStandby, func(r *check.Run, s *stage) {
 			s.addStandby()
 			s.start(time.Minute)
 			s.gateless, s.refusal = true, registration.NoGate
@@ -142,10 +142,10 @@ func TestLoadThatStopsNamesTheGateIfAManagerHadNone(t *testing.T) {
 			if returns {
 				s.gateless, s.refusal = false, nil
 				s.sleep(5 * time.Second)
-				s.deaf, s.refusal = true, rpc.Busy
+				s.ignoresBeats, s.refusal = true, rpc.Busy
 			}
 			s.sleep(20 * time.Second)
-			s.gateless, s.deaf, s.refusal = false, false, nil
+			s.gateless, s.ignoresBeats, s.refusal = false, false, nil
 			s.sleep(15 * time.Second)
 			require.Len(r, s.ended, 1)
 			require.Equal(r, want, s.ended[0].Error)

@@ -21,24 +21,24 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// few is enough seeds here: these tests cover only the worker's tasks, and package scenarios covers the protocol.
-var few = simtest.Options{Seeds: 20}
+// fewSeeds is enough seeds here: these tests cover only the worker's tasks, and package scenarios covers the protocol.
+var fewSeeds = simtest.Options{Seeds: 20}
 
 // stage is a simulated worker, and a peer node on which the test's script plays the worker's manager. It also observes
 // the worker's load engine.
 type stage struct {
-	run    *check.Run
-	worker *sim.Node
-	peer   *sim.Node
-	at     *Worker // the Worker that the worker node runs
-	env    core.Env
-	node   *rpc.Node         // the manager's RPC node
-	leave  func() error      // closes the manager's endpoint
-	from   core.Address      // the worker, once it has registered
-	seen   roletest.Recorder // records how the worker uses its Env
+	run         *check.Run
+	worker      *sim.Node
+	managerNode *sim.Node
+	at          *Worker // the Worker that the worker node runs
+	env         core.Env
+	node        *rpc.Node         // the manager's RPC node
+	leave       func() error      // closes the manager's endpoint
+	from        core.Address      // the worker, once it has registered
+	recorder    roletest.Recorder // records how the worker uses its Env
 
 	incarnation   uint64
-	deaf          bool // heartbeats get no response
+	ignoresBeats  bool // heartbeats get no response
 	gateless      bool // heartbeats are refused for lack of a gate
 	busy          bool // every second heartbeat is refused with Busy
 	registrations int
@@ -46,30 +46,32 @@ type stage struct {
 	slow          time.Duration // how long a registration takes
 	beats         int           // the number of heartbeats received
 	level         backpressure.Level
-	times         protocol.ManagerReply    // the timing settings (Heartbeat, Silence) and NoGate in every response
-	unknown       bool                     // the manager does not know the worker
-	conflict      bool                     // another process has the worker's name
-	mute          bool                     // reports of an attempt's end get no response
+	managerReply  protocol.ManagerReply    // the timing settings (Heartbeat, Silence) and NoGate in every response
+	workerUnknown bool                     // the manager does not know the worker
+	nameTaken     bool                     // another process has the worker's name
+	ignoresEnds   bool                     // reports of an attempt's end get no response
 	hello         protocol.WorkerHello     // the latest registration
-	beat          protocol.WorkerHeartbeat // the latest heartbeat
+	lastHeartbeat protocol.WorkerHeartbeat // the latest heartbeat
 	ended         []protocol.Ended
 	result        error // what Worker.Run has returned
-	marking       bool  // the manager acknowledges the entries as durable
+	sendsMarks    bool  // the manager acknowledges the entries as durable
 
-	lastReport core.Instant // on the worker's clock, when its last acknowledged heartbeat was sent
-	released   core.Instant // on the same clock, when its last request was released
-	sent       int          // requests that the engine has released
-	accepted   int          // loads that the worker has accepted
-	ends       []fact.LoadEnded
-	dropped    uint64 // entries that the worker has dropped
-	refused    []protocol.Refused
-	entries    []stats.Entry
-	reports    []protocol.Report
+	lastAckedAt    core.Instant // on the worker's clock, when its last acknowledged heartbeat was sent
+	lastRequestAt  core.Instant // on the same clock, when its last request was released
+	sent           int          // requests that the engine has released
+	accepted       int          // loads that the worker has accepted
+	endFacts       []fact.LoadEnded
+	dropped        uint64 // entries that the worker has dropped
+	refusedReports []protocol.Refused
+	entries        []stats.Entry
+	reports        []protocol.Report
 }
 
-func (s *stage) Released(_ stats.Stream, n int, now core.Instant) { s.released, s.sent = now, s.sent+n }
-func (s *stage) NotStarted(stats.Stream, int)                     {}
-func (s *stage) Executed(stats.Stream, load.Sample)               {}
+func (s *stage) Released(_ stats.Stream, n int, now core.Instant) {
+	s.lastRequestAt, s.sent = now, s.sent+n
+}
+func (s *stage) NotStarted(stats.Stream, int)       {}
+func (s *stage) Executed(stats.Stream, load.Sample) {}
 
 // play runs a script against a registered worker.
 func play(r *check.Run, script func(s *stage)) { playWith(r, func(*Config) {}, script) }
@@ -82,7 +84,7 @@ func playWith(r *check.Run, change func(*Config), script func(s *stage)) {
 func (s *stage) play(r *check.Run, world sim.Config, change func(*Config), script func(s *stage)) {
 	world.IgnoreDataRaces = true // The scripts read and set the memory of the nodes.
 	w := r.World(world)
-	s.run, s.marking, s.times = r, true, protocol.ManagerReply{Datacenter: "dc"}
+	s.run, s.sendsMarks, s.managerReply = r, true, protocol.ManagerReply{Datacenter: "dc"}
 	w.Observe(s.observe)
 	s.worker = w.AddNode("w", func(env core.Env) {
 		engine, err := load.NewScripted(load.ScriptedConfig{
@@ -93,12 +95,12 @@ func (s *stage) play(r *check.Run, world sim.Config, change func(*Config), scrip
 		config.Name, config.Listen, config.Manager = "w", "w:1", "p:1"
 		config.Engines = []Engine{{Name: "scripted", Engine: engine}}
 		change(&config)
-		s.at, err = New(s.seen.Wrap(env, w.Now), config)
+		s.at, err = New(s.recorder.Wrap(env, w.Now), config)
 		require.NoError(r, err)
 		s.result = s.at.Run()
 	})
-	s.peer = w.AddNode("p", func(core.Env) {})
-	w.Workload(s.peer, "script", func(env core.Env) {
+	s.managerNode = w.AddNode("p", func(core.Env) {})
+	w.Workload(s.managerNode, "script", func(env core.Env) {
 		endpoint, err := env.Listen("tcp", "p:1")
 		require.NoError(r, err)
 		s.env, s.leave = env, endpoint.Close
@@ -108,7 +110,7 @@ func (s *stage) play(r *check.Run, world sim.Config, change func(*Config), scrip
 		env.Go("serve", func() { _ = s.node.Serve(env.Context()) })
 		s.sleep(time.Second)
 		script(s)
-		require.NoError(r, s.seen.Waste(w.Now()))
+		require.NoError(r, s.recorder.CheckNoWaste(w.Now()))
 	})
 	require.Nil(r, w.Run())
 }
@@ -117,12 +119,12 @@ func (s *stage) observe(o sim.Observation) {
 	switch f := o.Event.(type) {
 	case fact.Heartbeat:
 		if f.Answered {
-			s.lastReport = f.At
+			s.lastAckedAt = f.At
 		}
 	case fact.LoadAccepted:
 		s.accepted++
 	case fact.LoadEnded:
-		s.ends = append(s.ends, f)
+		s.endFacts = append(s.endFacts, f)
 	case fact.EntriesDropped:
 		s.dropped += f.Count
 	}
@@ -134,51 +136,51 @@ func (s *stage) handle() {
 	taken := func(r rpc.Responder) { r.Reply(&protocol.Taken{}) }
 	rpc.HandleInline(s.node, protocol.MethodWorkerRegister,
 		func(from core.Address, in *protocol.WorkerHello, r rpc.Responder) {
-			s.from, s.incarnation, s.hello, s.unknown = from, in.Incarnation, *in, false
+			s.from, s.incarnation, s.hello, s.workerUnknown = from, in.Incarnation, *in, false
 			s.registrations++
 			switch {
 			case s.refusal != nil:
 				r.Fail(s.refusal)
 			case s.slow > 0:
-				s.env.Go("respond", func() { s.sleep(s.slow); r.Reply(&s.times) })
+				s.env.Go("respond", func() { s.sleep(s.slow); r.Reply(&s.managerReply) })
 			default:
-				r.Reply(&s.times)
+				r.Reply(&s.managerReply)
 			}
 		})
 	rpc.HandleInline(s.node, protocol.MethodWorkerHeartbeat,
 		func(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.Responder) {
-			s.beat = *in
+			s.lastHeartbeat = *in
 			s.beats++
 			switch {
-			case s.deaf:
+			case s.ignoresBeats:
 			case s.gateless:
 				r.Fail(registration.NoGate)
 			case s.busy && s.beats%2 == 0:
 				r.Fail(rpc.Errorf(rpc.Busy, "too much waits"))
-			case s.conflict:
+			case s.nameTaken:
 				r.Fail(rpc.Errorf(rpc.Conflict, "another worker"))
 			default:
-				reply := s.times
-				reply.Unknown, reply.Level = s.unknown, s.level
+				reply := s.managerReply
+				reply.Unknown, reply.Level = s.workerUnknown, s.level
 				r.Reply(&reply)
 			}
 		})
 	rpc.HandleInline(s.node, protocol.MethodAttemptEnded,
 		func(_ core.Address, in *protocol.Ended, r rpc.Responder) {
 			s.ended = append(s.ended, *in)
-			if !s.mute {
+			if !s.ignoresEnds {
 				taken(r)
 			}
 		})
 	rpc.HandleInline(s.node, protocol.MethodAttemptRefused,
 		func(_ core.Address, in *protocol.Refused, r rpc.Responder) {
-			s.refused = append(s.refused, *in)
+			s.refusedReports = append(s.refusedReports, *in)
 			taken(r)
 		})
 	rpc.HandleInline(s.node, protocol.MethodReport,
 		func(_ core.Address, in *protocol.Report, _ rpc.Responder) {
 			s.entries, s.reports = append(s.entries, in.Entries...), append(s.reports, *in)
-			if last := in.Entries[len(in.Entries)-1]; s.marking {
+			if last := in.Entries[len(in.Entries)-1]; s.sendsMarks {
 				s.mark(protocol.Mark{Durable: last.N, Ended: last.Final})
 			}
 		})
@@ -207,7 +209,7 @@ func (s *stage) request(d time.Duration) *protocol.Run {
 		Stream: testStream, Token: 5, Incarnation: s.incarnation, Engine: "scripted", Cores: 1,
 		Plan:    load.Plan{Rate: load.PerSecond(10), Duration: d},
 		Target:  load.Target{Method: "GET", URL: "http://target/", Timeout: time.Second},
-		Windows: stats.DefaultConfig(), Deadline: time.Hour, Stamp: max(s.beat.Stamp, s.hello.Stamp),
+		Windows: stats.DefaultConfig(), Deadline: time.Hour, Stamp: max(s.lastHeartbeat.Stamp, s.hello.Stamp),
 		Silence: DefaultConfig().Dead + DefaultConfig().Grace, Owner: &stops.Owner{},
 	}
 }

@@ -24,15 +24,15 @@ import (
 // exact is a World in which no task is delayed, so that a script can expect exact times and numbers.
 var exact = sim.Config{Stalls: sim.Quiet()}
 
-// playExact runs a script once in a World without delays. The script acts as the manager of one worker, through a
-// stage. change may adjust the worker's configuration, and the worker takes the given rare branches.
-func playExact(t *testing.T, change func(*Config), script func(r *check.Run, s *stage), rare ...string) {
+// playWithoutDelays runs a script once in a World without delays. The script acts as the manager of one worker, through
+// a stage. change may adjust the worker's configuration, and the worker takes the given rare branches.
+func playWithoutDelays(t *testing.T, change func(*Config), script func(r *check.Run, s *stage), rare ...string) {
 	t.Helper()
 	if change == nil {
 		change = func(*Config) {}
 	}
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
-		s := &stage{seen: roletest.Recorder{Taken: rare}}
+		s := &stage{recorder: roletest.Recorder{Taken: rare}}
 		s.play(r, exact, change, func(s *stage) { script(r, s) })
 	})
 }
@@ -83,12 +83,12 @@ var incidents = []struct {
 	}, counts{}, []string{"WARN mark ignored " + testStreamText}},
 	{"the gate is gone", nil, func(s *stage) {
 		s.start(time.Minute)
-		s.times.NoGate = true
+		s.managerReply.NoGate = true
 	}, counts{"attempts_cut_off": 1}, []string{
 		"INFO attempt ended early " + testStreamText + " error=no gate responded",
 	}},
 	{"the gate does not know the stream", nil, func(s *stage) {
-		s.marking = false
+		s.sendsMarks = false
 		s.start(time.Minute)
 		s.sleep(600 * time.Millisecond)
 		s.mark(protocol.Mark{Ended: true})
@@ -97,51 +97,51 @@ var incidents = []struct {
 		"INFO attempt ended early " + testStreamText + " error=context canceled",
 	}},
 	{"nothing becomes durable", func(c *Config) { c.Retention = time.Second }, func(s *stage) {
-		s.marking = false
+		s.sendsMarks = false
 		s.start(100 * time.Millisecond)
 	}, counts{"entries_dropped": 1}, []string{
 		"WARN entries dropped " + testStreamText + " entries=1 why=retention is over",
 	}},
 	{"the end gets no response", nil, func(s *stage) {
-		s.mute = true
+		s.ignoresEnds = true
 		s.start(time.Second)
 		s.sleep(3 * time.Second)
-		s.mute = false
+		s.ignoresEnds = false
 	}, counts{"calls_failed": 1}, nil},
 	{"an engine provides too much", withEngine(provideTooMuch), func(s *stage) { s.start(time.Second) },
 		counts{"values_dropped": 2}, nil},
 	{"an engine counts too much", withEngine(countTooMuch), func(s *stage) { s.start(time.Second) },
 		counts{}, []string{"ERROR counts do not fit " + testStreamText}},
 	{"the manager has other times", nil, func(s *stage) {
-		s.times.Heartbeat, s.times.Silence = time.Second, 15*time.Second // the worker's defaults
+		s.managerReply.Heartbeat, s.managerReply.Silence = time.Second, 15*time.Second // the worker's defaults
 		s.sleep(3 * time.Second)
-		s.times.Silence = 20 * time.Second
+		s.managerReply.Silence = 20 * time.Second
 		s.sleep(3 * time.Second)
-		s.times.Heartbeat = 2 * time.Second
+		s.managerReply.Heartbeat = 2 * time.Second
 	}, counts{}, []string{
 		"WARN the manager's times apply: a heartbeat every 1s, and load stops after 20s without a response; " +
 			"this worker was configured with 1s and 15s",
 		"WARN the manager's times apply: a heartbeat every 2s",
 	}},
 	{"the manager is silent for a while", nil, func(s *stage) {
-		s.deaf = true
+		s.ignoresBeats = true
 		s.sleep(5 * time.Second)
 		require.EqualError(s.run, s.at.Ready(), "no response from the manager at p:1; trying again")
-		s.deaf = false
+		s.ignoresBeats = false
 	}, counts{}, []string{"WARN no response from the manager at p:1", "INFO connected to the manager at p:1, after"}},
 	{"it is asked to run while it leaves", nil, func(s *stage) {
-		s.times.Assigned = true
+		s.managerReply.Assigned = true
 		s.worker.Stop()
 		s.sleep(time.Second)
 		require.ErrorIs(s.run, s.at.Ready(), role.ErrStopping)
 		require.True(s.run, s.callRun(s.request(time.Second)).Ended)
 		require.True(s.run, s.callRun(s.request(time.Second)).Ended, "a repeated request is not counted")
-		s.times.Assigned = false
+		s.managerReply.Assigned = false
 	}, counts{"runs_declined": 1}, []string{
 		"INFO leaving waits for=the manager", "INFO leaving waits for=nothing",
 		"INFO worker stopped counters=[runs_declined=1]",
 	}},
-	{"another worker has its name", nil, func(s *stage) { s.conflict = true }, counts{}, []string{
+	{"another worker has its name", nil, func(s *stage) { s.nameTaken = true }, counts{}, []string{
 		"ERROR worker ends: another of its name has registered worker=w", "INFO leaving waits for=nothing",
 		"INFO worker stopped",
 	}},
@@ -166,13 +166,13 @@ func countTooMuch(ctx context.Context, env core.Env, _ load.Assignment, to load.
 func TestEachIncidentIsCountedAndLogged(t *testing.T) {
 	for _, incident := range incidents {
 		t.Run(incident.name, func(t *testing.T) {
-			playExact(t, incident.change, func(r *check.Run, s *stage) {
+			playWithoutDelays(t, incident.change, func(r *check.Run, s *stage) {
 				require.NoError(r, s.at.Ready())
 				incident.happen(s)
 				s.sleep(8 * time.Second)
 				require.Equal(r, incident.counts, s.counts())
 				logged := append([]string{"INFO connected to the manager at p:1"}, incident.logged...)
-				require.NoError(r, s.seen.Logged(logged...))
+				require.NoError(r, s.recorder.Logged(logged...))
 			})
 		})
 	}
@@ -189,7 +189,7 @@ func TestRequestsAreCountedByHowTheyEnded(t *testing.T) {
 		}
 		return nil
 	}
-	playExact(t, withEngine(engine), func(r *check.Run, s *stage) {
+	playWithoutDelays(t, withEngine(engine), func(r *check.Run, s *stage) {
 		s.start(1500 * time.Millisecond)
 		s.sleep(time.Second)
 		want := counts{"ok": 1, "failed": 2, "unknown": 3, "interrupted": 4, "not_sent": 5}
@@ -198,7 +198,7 @@ func TestRequestsAreCountedByHowTheyEnded(t *testing.T) {
 }
 
 func TestAWorkerThatCannotServeSaysWhy(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
 		config := s.at.config
 		config.Cores = 0
 		_, err := New(s.env, config)
@@ -218,7 +218,7 @@ func TestAWorkerThatCannotServeSaysWhy(t *testing.T) {
 
 // Each rare branch must really change the configuration. Otherwise a simulation would report coverage that it lacks.
 func TestRareBranchesShrinkTheConfiguration(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
 		c := s.at.config
 		require.Equal(r, []int{minCommands, minEntries}, []int{c.Commands, c.Buffer})
 		require.Equal(r, []time.Duration{0, shortStop, minResend}, []time.Duration{c.Drain, c.StopWithin, c.Resend})
@@ -230,10 +230,10 @@ func TestRareBranchesShrinkTheConfiguration(t *testing.T) {
 }
 
 func TestRareBranchesSendEntriesEarlyAndOneByOne(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
 		request := s.request(time.Minute)
 		request.Windows.Size, request.Windows.MaximumAge = time.Minute, time.Minute
-		s.marking = false
+		s.sendsMarks = false
 		s.callRun(request)
 		s.sleep(5 * time.Second)
 		require.Greater(r, len(s.reports), 4, "each heartbeat cuts an entry, although the window has not ended")

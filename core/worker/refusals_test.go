@@ -14,9 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// taken describes the state that a request can change: the worker's attempts with their deadlines, its leases, and the
-// attempts that have ended, which it refuses to start again.
-func (w *Worker) taken() string {
+// describeAttempts describes the state that a request can change: the worker's attempts with their deadlines, its
+// leases, and the attempts that have ended, which it refuses to start again.
+func (w *Worker) describeAttempts() string {
 	text := strings.Builder{}
 	for _, a := range w.attempts {
 		fmt.Fprintf(&text, "%v until %d; ", a.run.Stream, a.deadline.Load())
@@ -76,14 +76,14 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 		}},
 	} {
 		t.Run(refusal.why, func(t *testing.T) {
-			playAll(t, func(r *check.Run, s *stage) {
+			playSeeds(t, func(r *check.Run, s *stage) {
 				s.start(time.Minute)
 				s.sleep(2 * time.Second)
-				before := s.at.taken()
+				before := s.at.describeAttempts()
 				for range 3 {
 					require.ErrorIs(r, s.call(refusal.method, refusal.of(s)), refusal.code)
 				}
-				require.Equal(r, before, s.at.taken())
+				require.Equal(r, before, s.at.describeAttempts())
 				require.NoError(r, s.call(protocol.MethodRun, another(s, func(*protocol.Run) {})))
 			})
 		})

@@ -31,12 +31,12 @@ const (
 	maxFailures = stats.MaxFailureBytes + 4<<10 // bytes of the failures in one entry
 )
 
-// cut closes the windows that have ended, and turns their statistics into entries.
-func (w *Worker) cut(now core.Instant) {
+// closeEndedWindows closes the windows that have ended, and turns their statistics into entries.
+func (w *Worker) closeEndedWindows(now core.Instant) {
 	for _, a := range w.attempts {
 		now := a.planClock.at(now)
 		if !a.hasEnded() && a.windows.Index(a.clock.At(time.Duration(now))) > a.window {
-			a.absorb(now)
+			a.drainTally(now)
 			a.outbox.Cut(time.Duration(now))
 		}
 	}
@@ -47,7 +47,7 @@ func (w *Worker) flush() {
 	for _, a := range w.attempts {
 		if !a.hasEnded() {
 			now := a.planClock.at(w.env.Now())
-			a.absorb(now)
+			a.drainTally(now)
 			a.outbox.Flush(time.Duration(now))
 		}
 	}
@@ -84,7 +84,7 @@ func (a *attempt) maxEntry() int {
 	if a.hasSteps {
 		size += maxSteps
 	}
-	if a.hasParts {
+	if a.hasExtraTallies {
 		// Entry.Measured and Entry.Waiting may each be as large as the rest of the entry.
 		size *= 3
 	}
@@ -217,9 +217,9 @@ func (w *Worker) reportSent(out outgoing, err error) {
 	w.nextReport = w.env.Now().Add(w.retries.Wait(w.env.Rand(), w.failedReports))
 }
 
-// expire forgets attempts that are complete, and ended attempts whose entries were not acknowledged within
+// expireAttempts forgets attempts that are complete, and ended attempts whose entries were not acknowledged within
 // Config.Retention.
-func (w *Worker) expire(now core.Instant) {
+func (w *Worker) expireAttempts(now core.Instant) {
 	w.tombstones.expire(now)
 	w.attempts = slices.DeleteFunc(w.attempts, func(a *attempt) bool {
 		if !a.hasEnded() {

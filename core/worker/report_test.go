@@ -15,7 +15,7 @@ import (
 
 // A manager that is gone refuses at once: the worker must not retry at once.
 func TestFailedReportsAreRetriedWithBackoff(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
 			s.start(5 * time.Second)
 			s.sleep(time.Second)
@@ -31,11 +31,11 @@ func TestFailedReportsAreRetriedWithBackoff(t *testing.T) {
 
 // A busy manager refuses heartbeats. If the worker then sent all its entries again, it would keep the manager busy.
 func TestABusyManagerIsNotSentAllAgain(t *testing.T) {
-	simtest.CheckWith(t, few, func(r *check.Run) {
+	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		playWith(r, func(c *Config) { c.Heartbeat = 100 * time.Millisecond }, func(s *stage) {
 			s.worker.SetStalls(sim.Quiet()) // heartbeats that time out are not tested here
-			s.peer.SetStalls(sim.Quiet())
-			s.marking, s.busy = false, true // nothing becomes durable: everything could be sent again
+			s.managerNode.SetStalls(sim.Quiet())
+			s.sendsMarks, s.busy = false, true // nothing becomes durable: everything could be sent again
 			s.sleep(time.Second)
 			s.start(time.Minute)
 			began := s.beats
@@ -55,7 +55,7 @@ func TestAllAttemptsHaveTheirTurnWhenReportsAreFull(t *testing.T) {
 	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {
 		change := func(c *Config) { c.Cores, c.Resend = attempts, time.Minute }
 		playWith(r, change, func(s *stage) {
-			s.marking, s.level = false, backpressure.Throttle
+			s.sendsMarks, s.level = false, backpressure.Throttle
 			for shard := range uint32(attempts) {
 				request := s.request(20 * time.Second)
 				request.Stream = streamOf("j", shard)

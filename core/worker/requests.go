@@ -35,7 +35,7 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 		return none, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the manager of worker "+w.config.Name))
 	}
 	if a := w.find(run.Stream); a != nil && run.Token < a.run.Token {
-		return none, w.stale(run.Stream.Job, run.Token)
+		return none, w.staleTokenError(run.Stream.Job, run.Token)
 	} else if a != nil {
 		a.extend(w.env.Now().Add(run.Deadline)) // a new manager may know a later deadline
 		if err := run.Plan.Validate(); err != nil {
@@ -86,7 +86,7 @@ func (w *Worker) leaseFor(run *protocol.Run) (*lease, error) {
 	return lease, nil
 }
 
-func (w *Worker) stale(job string, token uint64) error {
+func (w *Worker) staleTokenError(job string, token uint64) error {
 	return rpc.Errorf(rpc.NotOwner, "worker %s: token %d is stale for job %s", w.config.Name, token, job)
 }
 
@@ -146,7 +146,7 @@ func (w *Worker) ofJob(job string, token uint64) (attempts []*attempt, err error
 	for _, a := range w.attempts {
 		if a.run.Stream.Job == job && token < a.run.Token {
 			w.counters.staleRefused.Add(1)
-			return nil, w.stale(job, token)
+			return nil, w.staleTokenError(job, token)
 		}
 		if a.run.Stream.Job == job {
 			attempts = append(attempts, a)

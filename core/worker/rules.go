@@ -49,7 +49,7 @@ func newRules(w *Worker) *rules {
 // and duty.Dismissed claims that the manager needs nothing more of a worker that shuts down.
 func (r *rules) beliefs() {
 	w, e := r.w, &r.calls.Evidence
-	e.BelievesUpTo(&e.Leader, duty.Acknowledged, w.leases.answered.Load())
+	e.BelievesUpTo(&e.Leader, duty.Acknowledged, w.leases.lastAcked.Load())
 	e.Believes(&e.Leader, duty.Dismissed, w.dismissed)
 	for _, a := range r.attempts {
 		job := e.Job(a.run.Stream.Job)
@@ -91,7 +91,7 @@ func (r *rules) check() {
 				r.Fail("no load of an ended job runs", "%v belongs to a job with a tombstone", a)
 			}
 			if w.leaving.Begun() {
-				r.AssertWakesBy(w.leftAt.Add(w.config.StopWithin/2),
+				r.AssertWakesBy(w.shutdownAt.Add(w.config.StopWithin/2),
 					"a timer hands over the load of a worker that leaves", a.run.Stream.Job)
 			}
 		}
@@ -157,7 +157,7 @@ func (r *rules) sendsEntries(a *watched) bool {
 	case !slices.Contains(w.attempts, a.attempt):
 		return false
 	case !a.hasEnded():
-		return r.WakesBy(now.Add(a.untilCut(now)))
+		return r.WakesBy(now.Add(a.untilWindowEnds(now)))
 	case a.outbox.Sendable(time.Duration(now)):
 		due = 0
 	}

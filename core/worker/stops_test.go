@@ -11,7 +11,7 @@ import (
 )
 
 func TestAWorkerObeysOnlyCancellationsThatApplyToItsJob(t *testing.T) {
-	playExact(t, func(*Config) {}, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, func(*Config) {}, func(r *check.Run, s *stage) {
 		run := s.request(time.Minute)
 		run.Owner = &stops.Owner{Client: "ann"}
 		s.callRun(run)
@@ -20,7 +20,7 @@ func TestAWorkerObeysOnlyCancellationsThatApplyToItsJob(t *testing.T) {
 			orders := &stops.List{Orders: []stops.Order{{Job: "j", By: stops.Owner{Client: client}}}}
 			_ = s.call(stops.WorkerMethod, orders) // it is one way, and gets no response
 			s.sleep(3 * time.Second)
-			require.Len(r, s.ends, ends, client) // s.ends has the attempts whose load has ended
+			require.Len(r, s.endFacts, ends, client) // s.ends has the attempts whose load has ended
 		}
 	})
 }

@@ -47,7 +47,7 @@ func (w *Worker) catchUp(lost time.Duration, sent core.Instant) {
 // reading of that manager's clock from before. source identifies the manager, and received is when its times have
 // arrived.
 func (w *Worker) compareClocks(times []jobclock.JobTime, source uint64, received core.Instant) {
-	w.checkWall(w.env.Now())
+	w.checkWallClock(w.env.Now())
 	for _, a := range w.attempts {
 		i := slices.IndexFunc(times, func(t jobclock.JobTime) bool { return t.Job == a.run.Stream.Job })
 		if i < 0 || a.planClock.comparedWith == source || a.began > received {
@@ -65,9 +65,9 @@ func (w *Worker) compareClocks(times []jobclock.JobTime, source uint64, received
 	}
 }
 
-// checkWall sends a heartbeat at once if the wall clock has jumped, because the machine may have been
+// checkWallClock sends a heartbeat at once if the wall clock has jumped, because the machine may have been
 // suspended. Until the manager's response confirms the suspension, measurements may go into outdated windows.
-func (w *Worker) checkWall(now core.Instant) {
+func (w *Worker) checkWallClock(now core.Instant) {
 	before := w.bootWall
 	w.bootWall = stats.At(w.env.Wall()).Add(-time.Duration(now))
 	step := w.bootWall.Sub(before)

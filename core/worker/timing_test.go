@@ -24,9 +24,9 @@ import (
 
 // numbers returns the numbers of the entries that have arrived, and forgets these entries.
 //
-// In these tests, playExact runs a script that acts as the manager of one simulated worker, without delays. The script
-// controls the manager through a stage: s.at is the Worker, s.marking makes the manager acknowledge entries, and s.deaf
-// makes it ignore heartbeats.
+// In these tests, playWithoutDelays runs a script that acts as the manager of one simulated worker, without delays. The
+// script controls the manager through a stage: s.at is the Worker, s.marking makes the manager acknowledge entries, and
+// s.deaf makes it ignore heartbeats.
 func (s *stage) numbers() (numbers []uint64) {
 	for _, e := range s.entries {
 		numbers = append(numbers, e.N)
@@ -44,16 +44,16 @@ func TestEntriesThatMayBeLostAreResentBeforeTheResendTimeout(t *testing.T) {
 	}{
 		"the gate wants an entry": {func(s *stage) { s.mark(protocol.Mark{Want: 2}) }, []uint64{2, 3}},
 		"a heartbeat gets no response": {func(s *stage) {
-			s.deaf = true
+			s.ignoresBeats = true
 			s.sleep(time.Second)
-			s.deaf = false
+			s.ignoresBeats = false
 		}, []uint64{1, 2, 3}},
-		"the manager has forgotten the worker": {func(s *stage) { s.unknown = true }, []uint64{1, 2, 3}},
+		"the manager has forgotten the worker": {func(s *stage) { s.workerUnknown = true }, []uint64{1, 2, 3}},
 		"nothing is lost":                      {func(*stage) {}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
-			playExact(t, neverResend, func(r *check.Run, s *stage) {
-				s.marking = false
+			playWithoutDelays(t, neverResend, func(r *check.Run, s *stage) {
+				s.sendsMarks = false
 				s.start(700 * time.Millisecond)
 				s.sleep(1500 * time.Millisecond)
 				require.Equal(r, []uint64{1, 2, 3}, s.numbers())
@@ -73,8 +73,8 @@ func TestAWorkerWakesByItselfForEachWindowResendAndRetention(t *testing.T) {
 		rareHeartbeats(c)
 		c.Retention = 5 * time.Second
 	}
-	playExact(t, change, func(r *check.Run, s *stage) {
-		s.marking = false
+	playWithoutDelays(t, change, func(r *check.Run, s *stage) {
+		s.sendsMarks = false
 		s.start(700 * time.Millisecond)
 		s.sleep(300 * time.Millisecond)
 		require.Equal(r, []uint64{1}, s.numbers())
@@ -86,7 +86,7 @@ func TestAWorkerWakesByItselfForEachWindowResendAndRetention(t *testing.T) {
 		require.Zero(r, s.dropped)
 		s.sleep(500 * time.Millisecond)
 		require.EqualValues(r, 3, s.dropped)
-		require.Equal(r, []fact.Forgotten{{Job: testStream.String()}}, roletest.Facts[fact.Forgotten](&s.seen))
+		require.Equal(r, []fact.Forgotten{{Job: testStream.String()}}, roletest.Facts[fact.Forgotten](&s.recorder))
 	})
 }
 
@@ -100,8 +100,8 @@ func TestBackpressureFromAMarkOrAHeartbeatSpacesReports(t *testing.T) {
 			if byMark {
 				change = rareHeartbeats
 			}
-			playExact(t, change, func(r *check.Run, s *stage) {
-				s.marking, s.level = byMark, level
+			playWithoutDelays(t, change, func(r *check.Run, s *stage) {
+				s.sendsMarks, s.level = byMark, level
 				s.start(time.Minute)
 				s.sleep(2100 * time.Millisecond)
 				before := len(s.reports)
@@ -113,8 +113,8 @@ func TestBackpressureFromAMarkOrAHeartbeatSpacesReports(t *testing.T) {
 }
 
 func TestLastEntriesAreSentAtAnyLevelAndWithPriority(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.level, s.marking = backpressure.Reject, false
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+		s.level, s.sendsMarks = backpressure.Reject, false
 		s.sleep(time.Second)
 		s.start(time.Second)
 		s.sleep(600 * time.Millisecond)
@@ -130,7 +130,7 @@ func TestLastEntriesAreSentAtAnyLevelAndWithPriority(t *testing.T) {
 }
 
 func TestReportsPauseLongerAfterEachFailureUntilOneIsSent(t *testing.T) {
-	playExact(t, rareHeartbeats, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, rareHeartbeats, func(r *check.Run, s *stage) {
 		w, longest := s.at, time.Duration(0)
 		pause := func() time.Duration {
 			w.reportSent(outgoing{}, core.ErrDefinite)
@@ -168,7 +168,7 @@ func TestAReportHasRoomForTheLargestEntriesOfItsAttempts(t *testing.T) {
 				c.record(to)
 				return env.Sleep(ctx, 10*time.Second)
 			}
-			playExact(t, withEngine(engine), func(r *check.Run, s *stage) {
+			playWithoutDelays(t, withEngine(engine), func(r *check.Run, s *stage) {
 				s.level = backpressure.Reject
 				s.sleep(time.Second)
 				s.start(time.Minute)
@@ -205,22 +205,22 @@ type quietEnv struct{ core.Env }
 func (quietEnv) Rare(string) bool { return false }
 
 func TestAStoppingWorkerExitsAsSoonAsItsLoadHasEnded(t *testing.T) {
-	playExact(t, rareHeartbeats, func(r *check.Run, s *stage) {
-		s.times.Assigned = true // The manager says that it may still send load, so the worker must stay.
+	playWithoutDelays(t, rareHeartbeats, func(r *check.Run, s *stage) {
+		s.managerReply.Assigned = true // The manager says that it may still send load, so the worker must stay.
 		s.start(2 * time.Second)
 		s.worker.Stop()
 		s.sleep(time.Second)
-		s.times.Assigned = false
+		s.managerReply.Assigned = false
 		s.sleep(1200 * time.Millisecond)
 		require.Empty(r, s.worker.Tasks(), "it does not wait for its next heartbeat")
 		require.Equal(r, []fact.Leaving{{Waits: "1 attempts"}, {Waits: "the manager"}, {}},
-			roletest.Facts[fact.Leaving](&s.seen))
+			roletest.Facts[fact.Leaving](&s.recorder))
 	})
 }
 
 func TestAnIdleWorkerThatLeavesKeepsItsHeartbeatInterval(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.times.Assigned = true
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+		s.managerReply.Assigned = true
 		s.worker.Stop()
 		s.sleep(5 * time.Second)
 		require.InDelta(r, 7, s.beats, 2)
@@ -229,14 +229,14 @@ func TestAnIdleWorkerThatLeavesKeepsItsHeartbeatInterval(t *testing.T) {
 
 // A worker is displaced if another process has registered under its name.
 func TestADisplacedWorkerReportsTheCountsOfAnEndedAttempt(t *testing.T) {
-	playExact(t, nil, func(r *check.Run, s *stage) {
-		s.marking, s.mute = false, true
+	playWithoutDelays(t, nil, func(r *check.Run, s *stage) {
+		s.sendsMarks, s.ignoresEnds = false, true
 		s.start(time.Second)
 		s.sleep(2 * time.Second)
-		s.conflict = true
+		s.nameTaken = true
 		s.sleep(2 * time.Second)
-		require.Len(r, s.refused, 1)
-		require.EqualValues(r, 10, s.refused[0].Cumulative.OK)
+		require.Len(r, s.refusedReports, 1)
+		require.EqualValues(r, 10, s.refusedReports[0].Cumulative.OK)
 		require.Empty(r, s.worker.Tasks(), "the worker exits although its report of the end gets no response")
 		require.Nil(r, s.at.leases.grant(second, time.Hour))
 	})
@@ -249,17 +249,17 @@ func TestAnEndedAttemptLeavesOnlyATombstoneThatExpires(t *testing.T) {
 		return errors.New("no such host")
 	}
 	change := func(c *Config) { c.Remember, c.Engines[0].Engine = 5*time.Second, engineFunc(engine) }
-	playExact(t, change, func(r *check.Run, s *stage) {
+	playWithoutDelays(t, change, func(r *check.Run, s *stage) {
 		s.start(time.Second)
 		s.sleep(time.Second)
 		require.Error(r, engineContext.Err())
-		require.Equal(r, "0 leases; ended here: "+testStream.String(), s.at.taken())
+		require.Equal(r, "0 leases; ended here: "+testStream.String(), s.at.describeAttempts())
 		want := protocol.Running{Ended: true, State: protocol.EndFailed, Error: "no such host"}
 		require.Equal(r, want, s.callRun(s.request(time.Second)))
 		require.EqualValues(r, 10, s.entries[0].Cumulative.NotSent[stats.Cancelled])
 		require.EqualValues(r, 10, s.entries[0].Position)
 		s.sleep(6 * time.Second)
-		require.Equal(r, "0 leases; ended here:", s.at.taken())
+		require.Equal(r, "0 leases; ended here:", s.at.describeAttempts())
 	})
 }
 
@@ -270,7 +270,7 @@ func TestEntriesShowRequestsInFlightAndAppliedPlanChanges(t *testing.T) {
 		a.Changes(3)
 		return env.Sleep(ctx, time.Minute)
 	}
-	playExact(t, withEngine(engine), func(r *check.Run, s *stage) {
+	playWithoutDelays(t, withEngine(engine), func(r *check.Run, s *stage) {
 		request := s.request(time.Minute)
 		s.callRun(request)
 		request.Plan.Changes = []load.Change{{At: 5 * time.Second, Action: load.Pause}}
@@ -290,7 +290,7 @@ func TestStepsBeyondTheBoundAreCountedTogetherFromTheStart(t *testing.T) {
 		to.(load.StepRecorder).Step(last, load.Sample{})
 		return nil
 	}
-	playExact(t, withEngine(engine), func(r *check.Run, s *stage) {
+	playWithoutDelays(t, withEngine(engine), func(r *check.Run, s *stage) {
 		request := s.request(time.Second)
 		iteration := &load.Iteration{}
 		for i := range stats.MaxSteps + 1 {
@@ -305,8 +305,8 @@ func TestStepsBeyondTheBoundAreCountedTogetherFromTheStart(t *testing.T) {
 
 func TestAnOutboxHasTheBoundsOfTheConfiguration(t *testing.T) {
 	change := func(c *Config) { c.Buffer, c.Resend = 3, time.Minute }
-	playExact(t, change, func(r *check.Run, s *stage) {
-		s.marking = false
+	playWithoutDelays(t, change, func(r *check.Run, s *stage) {
+		s.sendsMarks = false
 		s.start(time.Minute)
 		s.sleep(5 * time.Second)
 		require.Equal(r, []uint64{1, 2, 3}, s.numbers())
@@ -320,17 +320,17 @@ func TestAnExpiredLeaseStopsAnEngineThatSleeps(t *testing.T) {
 	engine := func(ctx context.Context, env core.Env, _ load.Assignment, _ load.Recorder) error {
 		return env.Sleep(ctx, time.Hour)
 	}
-	playExact(t, withEngine(engine), func(r *check.Run, s *stage) {
+	playWithoutDelays(t, withEngine(engine), func(r *check.Run, s *stage) {
 		s.start(time.Minute)
-		s.deaf = true
+		s.ignoresBeats = true
 		s.sleep(16 * time.Second)
 		another := s.request(time.Minute)
 		another.Stream = streamOf("k", 0)
 		require.ErrorIs(r, s.call(protocol.MethodRun, another), rpc.Busy, "nothing starts without a lease")
-		s.deaf = false
+		s.ignoresBeats = false
 		s.sleep(2 * time.Second)
 		want := []fact.StopReached{{Stream: testStream, Why: "no manager responded for too long"}}
-		require.Equal(r, want, roletest.Facts[fact.StopReached](&s.seen))
-		require.Len(r, s.ends, 1)
+		require.Equal(r, want, roletest.Facts[fact.StopReached](&s.recorder))
+		require.Len(r, s.endFacts, 1)
 	})
 }

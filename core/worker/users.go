@@ -35,10 +35,10 @@ func (a *attempt) watchUsers(assignment *load.Assignment) {
 	}
 }
 
-// followed returns how far the attempt has followed its plan, and for how long its users have stalled. now is an
+// planProgress returns how far the attempt has followed its plan, and for how long its users have stalled. now is an
 // instant of planClock, the engine's clock.
-func (a *attempt) followed(now core.Instant) stats.Followed {
-	f, u := a.changes.following(), &a.users
+func (a *attempt) planProgress(now core.Instant) stats.Followed {
+	f, u := a.changes.knownChanges(), &a.users
 	if !a.run.Plan.Uncounted() {
 		return f
 	}
@@ -57,7 +57,7 @@ func (a *attempt) followed(now core.Instant) stats.Followed {
 
 // leaveRemainder makes the last entry of an attempt that stops early, so that a successor may run the rest of its plan.
 func (a *attempt) leaveRemainder(now core.Instant) {
-	f := a.followed(now)
+	f := a.planProgress(now)
 	f.Done = a.users.started.Encode()
 	a.outbox.Follow(f)
 	a.outbox.Leave(time.Duration(now))

@@ -13,7 +13,7 @@ import (
 )
 
 // withUsers returns a request to run three virtual users for d. Each pauses for a second between its iterations. A
-// stage is a simulated worker and a fake manager; playAll runs a script on a stage under several seeds.
+// stage is a simulated worker and a fake manager; playSeeds runs a script on a stage under several seeds.
 func (s *stage) withUsers(d time.Duration) *protocol.Run {
 	request := s.request(d)
 	request.Plan = load.WithUsers(load.Stage{From: 3, To: 3, For: d})
@@ -23,7 +23,7 @@ func (s *stage) withUsers(d time.Duration) *protocol.Run {
 
 // The worker's process is paused for 4 s, and its entries report that stall.
 func TestAWorkerReportsThatItStoodStill(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
+	playSeeds(t, func(r *check.Run, s *stage) {
 		s.callRun(s.withUsers(10 * time.Second))
 		s.sleep(2 * time.Second)
 		s.worker.Pause()
@@ -40,7 +40,7 @@ func TestAWorkerReportsThatItStoodStill(t *testing.T) {
 // Three users arrive from another worker with 100, 99 and 7 of their 100 iterations done. They continue from there, and
 // the worker's last entry reports their progress for a successor.
 func TestUsersContinueTheirIterationsAndHandThemOver(t *testing.T) {
-	playAll(t, func(r *check.Run, s *stage) {
+	playSeeds(t, func(r *check.Run, s *stage) {
 		request := s.withUsers(time.Hour)
 		request.Plan.Iterations, request.Elapsed = 100, time.Minute
 		request.Plan.Done = progress.Users{100, 99, 7}.Encode()

@@ -36,7 +36,7 @@ func (j *Judge) isAlways(name string) bool {
 // stepper is an invariant that examines state after every step.
 type stepper interface{ step() error }
 
-func isStepper(i Invariant) bool {
+func checksEveryStep(i Invariant) bool {
 	_, is := i.(stepper)
 	return is
 }

@@ -48,7 +48,7 @@ func (a *atMost) End() error {
 	return nil
 }
 
-func noting(times int) func(env core.Env) {
+func noteFacts(times int) func(env core.Env) {
 	return func(env core.Env) {
 		for range times {
 			_ = env.Sleep(env.Context(), time.Second)
@@ -60,7 +60,7 @@ func noting(times int) func(env core.Env) {
 func TestBrokenInvariantEndsTheRunAtThatStep(t *testing.T) {
 	o := run(func(r *check.Run) {
 		r.Hold(&atMost{fact: "go", limit: 2}) // Hold adds an invariant that must hold during the run.
-		inTask(r, noting(10))
+		inTask(r, noteFacts(10))
 	})
 	f := o.Failure
 	require.NotNil(t, f)
@@ -75,7 +75,7 @@ func TestBrokenInvariantEndsTheRunAtThatStep(t *testing.T) {
 func TestInvariantMayFailAtTheEndOfTheRun(t *testing.T) {
 	o := run(func(r *check.Run) {
 		r.Hold(&atMost{fact: "stop", limit: 2})
-		inTask(r, noting(10))
+		inTask(r, noteFacts(10))
 	})
 	require.NotNil(t, o.Failure)
 	assert.Equal(t, "none at all", o.Failure.Message)
@@ -84,7 +84,7 @@ func TestInvariantMayFailAtTheEndOfTheRun(t *testing.T) {
 func TestInvariantThatHoldsIsSilent(t *testing.T) {
 	o := run(func(r *check.Run) {
 		r.Hold(&atMost{fact: "go", limit: 10})
-		inTask(r, noting(10))
+		inTask(r, noteFacts(10))
 	})
 	assert.Nil(t, o.Failure)
 }
@@ -94,7 +94,7 @@ func TestScannersRunPeriodicallyAndAtTheEnd(t *testing.T) {
 	look := func() error { looks++; return nil }
 	o := run(func(r *check.Run) {
 		r.Hold(&atMost{fact: "go", limit: 5000, state: look})
-		inTask(r, noting(2000))
+		inTask(r, noteFacts(2000))
 	})
 	require.Nil(t, o.Failure)
 	assert.Greater(t, looks, 2000/256)
@@ -102,7 +102,7 @@ func TestScannersRunPeriodicallyAndAtTheEnd(t *testing.T) {
 	looks = 0
 	o = run(func(r *check.Run) {
 		r.Hold(&atMost{fact: "go", limit: 5, state: look})
-		inTask(r, noting(1))
+		inTask(r, noteFacts(1))
 	})
 	require.Nil(t, o.Failure)
 	assert.Equal(t, 1, looks, "a run shorter than the scan interval is scanned once, at its end")
@@ -111,7 +111,7 @@ func TestScannersRunPeriodicallyAndAtTheEnd(t *testing.T) {
 func TestScanThatFailsEndsTheRun(t *testing.T) {
 	o := run(func(r *check.Run) {
 		r.Hold(&atMost{fact: "go", limit: 5000, state: func() error { return errors.New("state is off") }})
-		inTask(r, noting(2000))
+		inTask(r, noteFacts(2000))
 	})
 	require.NotNil(t, o.Failure)
 	assert.Equal(t, "state is off", o.Failure.Message)

@@ -53,7 +53,7 @@ func (h *History) judge(model porcupine.Model, timeout time.Duration) (Judgement
 	}
 	var guard modelGuard
 	guarded, judgement := guard.wrap(model), Ok
-	if !witnessed(guarded, operations) && guard.failure == nil { // first try the observed order of the effects
+	if !fitsObservedOrder(guarded, operations) && guard.failure == nil { // first try the observed order of the effects
 		judgement = linear.DecideBySorting(model, operations)
 	}
 	var panicked *explore.Failure
@@ -109,7 +109,7 @@ func (r *Run) Linearizable(name string, model porcupine.Model, h *History, timeo
 		return judgement
 	}
 	if r.keep != 0 { // the run keeps its trace
-		r.noteHistory(h.judged(name, model, judgement))
+		r.noteHistory(h.toJudged(name, model, judgement))
 	} else {
 		r.noteHistory(explore.Judged{Name: name, Operations: h.Operations()})
 	}
@@ -132,7 +132,7 @@ func (h *History) Check(model porcupine.Model, timeout time.Duration) error {
 	if panicked != nil {
 		return errors.New(panicked.Message)
 	}
-	judged := h.judged("", model, judgement)
+	judged := h.toJudged("", model, judgement)
 	switch {
 	case judged.Judgement == Illegal:
 		return errors.New(describeIllegal(h) + describeContradiction(judged))
@@ -178,7 +178,7 @@ func describeOperation(op trace.Operation) string {
 		op.Called.Position, end, op.Client, linear.InputText(op), linear.Answered(op))
 }
 
-func (h *History) judged(name string, model porcupine.Model, judgement Judgement) explore.Judged {
+func (h *History) toJudged(name string, model porcupine.Model, judgement Judgement) explore.Judged {
 	judged := explore.Judged{Name: name, Judgement: judgement, Model: forReports(model), Operations: h.Operations()}
 	judged.Checked, _ = h.checked()
 	return judged
@@ -196,7 +196,7 @@ func (r *Run) noteHistory(judged explore.Judged) {
 	if slices.ContainsFunc(judged.Operations, hasResponse) {
 		r.responded = append(r.responded, judged.Name)
 	} else {
-		r.silent = append(r.silent, judged.Name) // the histories without any response
+		r.silentHistories = append(r.silentHistories, judged.Name) // the histories without any response
 	}
 }
 

@@ -60,7 +60,7 @@ func TestAlwaysMayBeAddedAfterItsWorldIsCreated(t *testing.T) {
 	looks := 0
 	o := run(func(r *check.Run) {
 		w := r.World(sim.Config{})
-		w.Workload(w.AddNode("n1", nil), "work", noting(10))
+		w.Workload(w.AddNode("n1", nil), "work", noteFacts(10))
 		for range 2 {
 			r.Hold(check.Always("counted", func() error { looks++; return nil }))
 		}

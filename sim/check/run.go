@@ -31,22 +31,22 @@ type Run struct {
 	spare   *sim.Spare         // memory that consecutive Worlds reuse
 	judge   *Judge
 
-	mu         detector.Mutex
-	worlds     []*sim.World
-	failure    *explore.Failure
-	helpers    map[string]bool   // the functions that have called Helper
-	reached    map[string]uint64 // the number of calls of Reached, by name
-	steps      bool              // some invariant is checked after every step
-	unknown    []string          // the names of the histories whose linearizability could not be decided in time
-	responded  []string          // the names of the judged histories with a response
-	silent     []string          // the names of the judged histories without any response
-	heldLate   bool              // a per-step invariant was added after the last World had run
-	judged     []explore.Judged  // the histories that were checked
-	settings   []explore.Setting
-	watermarks map[string]int64      // the largest value that Watermark has received, by name
-	drawn      []trace.Choice        // the choices of Draw and DrawSeed, for the trace
-	logged     map[int][]trace.Event // the run's own log lines, by the number of Worlds when each was logged
-	ended      bool                  // the outcome is final
+	mu                 detector.Mutex
+	worlds             []*sim.World
+	failure            *explore.Failure
+	helpers            map[string]bool   // the functions that have called Helper
+	reached            map[string]uint64 // the number of calls of Reached, by name
+	steps              bool              // some invariant is checked after every step
+	unknown            []string          // the names of the histories whose linearizability could not be decided in time
+	responded          []string          // the names of the judged histories with a response
+	silentHistories    []string          // the names of the judged histories without any response
+	invariantAddedLate bool              // a per-step invariant was added after the last World had run
+	judged             []explore.Judged  // the histories that were checked
+	settings           []explore.Setting
+	watermarks         map[string]int64      // the largest value that Watermark has received, by name
+	drawn              []trace.Choice        // the choices of Draw and DrawSeed, for the trace
+	logged             map[int][]trace.Event // the run's own log lines, by the number of Worlds when each was logged
+	ended              bool                  // the outcome is final
 }
 
 // Name returns the name of the scenario.
@@ -65,19 +65,19 @@ func (r *Run) World(config sim.Config) *sim.World {
 	r.mu.Lock()
 	config.Chooser, config.Keep, config.Spare = r.chooser, r.keep, r.spare
 	config.Stacks = config.Stacks || r.stacks
-	config.KeepTasks, config.Blocked = true, r.blocked
+	config.KeepTasks, config.Blocked = true, r.abortBody
 	if n := len(r.worlds); n > 0 {
 		config.Chooser = newPrefixed(r.chooser, worldPrefix(n))
 	}
 	w := sim.NewWorld(config)
-	r.worlds, r.heldLate = append(r.worlds, w), false
+	r.worlds, r.invariantAddedLate = append(r.worlds, w), false
 	steps := r.steps
 	r.mu.Unlock()
 	if config.DataRaces || detector.Supported && !config.IgnoreDataRaces {
 		r.Setting(settings.DataRaces(detector.Built))
 	}
 	w.Observe(r.Observe)
-	w.Every(scanEvery, func() { r.broken(r.judge.Scan()) })
+	w.Every(scanEvery, func() { r.failIfBroken(r.judge.Scan()) })
 	if steps {
 		r.everyStep(w)
 	}
@@ -96,10 +96,10 @@ func (r *Run) Hold(invariants ...Invariant) {
 	r.judge.Add(invariants...)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if w := r.newest(); w != nil && w.Returned() && slices.ContainsFunc(invariants, isStepper) {
-		r.heldLate = true
+	if w := r.newest(); w != nil && w.Returned() && slices.ContainsFunc(invariants, checksEveryStep) {
+		r.invariantAddedLate = true
 	}
-	if r.steps || !slices.ContainsFunc(invariants, isStepper) {
+	if r.steps || !slices.ContainsFunc(invariants, checksEveryStep) {
 		return
 	}
 	r.steps = true
@@ -121,7 +121,7 @@ func (r *Run) everyStep(w *sim.World) {
 }
 
 // Observe processes a fact. Worlds call it themselves; for real nodes, the code that runs them must call it.
-func (r *Run) Observe(o Observation) { r.broken(r.judge.Observe(o)) }
+func (r *Run) Observe(o Observation) { r.failIfBroken(r.judge.Observe(o)) }
 
 // Unreachable fails the run, because it reached a place that must never be reached. The name describes what
 // must not happen ("two leaders in one term"); it is the failure's key, so do not change it. format and args

@@ -269,7 +269,7 @@ func TestFailNowInACallbackEndsTheRun(t *testing.T) {
 	} {
 		o := run(func(r *check.Run) {
 			w := r.World(sim.Config{})
-			w.Workload(w.AddNode("n1", func(core.Env) {}), "work", noting(10))
+			w.Workload(w.AddNode("n1", func(core.Env) {}), "work", noteFacts(10))
 			arrange(w, func() { r.Fatalf("seen") })
 			w.Run()
 		})

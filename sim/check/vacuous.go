@@ -11,12 +11,12 @@ import (
 // vacuousChecks describes the checks that had nothing to judge, for explore.Outcome.Vacuous. Histories that share a
 // name are listed only if none of them has a response. The caller holds the lock.
 func (r *Run) vacuousChecks() (checks []string) {
-	for _, name := range r.silent {
+	for _, name := range r.silentHistories {
 		if !slices.Contains(r.responded, name) {
 			checks = append(checks, fmt.Sprintf("the history %q has no response", name))
 		}
 	}
-	if r.heldLate {
+	if r.invariantAddedLate {
 		checks = append(checks, "an invariant was added after the last step")
 	}
 	return checks

@@ -21,8 +21,8 @@ func (r *Run) Watermark(name string, value int64) {
 	r.watermarks[name] = value
 }
 
-// highest returns the watermarks, sorted by name. The caller holds the lock.
-func (r *Run) highest() []explore.Watermark {
+// sortedWatermarks returns the watermarks, sorted by name. The caller holds the lock.
+func (r *Run) sortedWatermarks() []explore.Watermark {
 	var all []explore.Watermark
 	for name, value := range r.watermarks {
 		all = append(all, explore.Watermark{Name: name, Value: value})

@@ -11,14 +11,14 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// witnessed searches for a cheap proof that the operations are linearizable. It replays them in the order in
+// fitsObservedOrder searches for a cheap proof that the operations are linearizable. It replays them in the order in
 // which they were observed to take effect. If the model returns every response in that order, and every effect
 // lies between its operation's call and return, the order is a valid linearization. An operation without an
 // observed effect can be placed at any moment between its call and return at which the model gives its response
 // and does not change.
 //
 // The result true is a proof. The result false proves nothing: another order may exist.
-func witnessed(model porcupine.Model, operations []porcupine.Operation) bool {
+func fitsObservedOrder(model porcupine.Model, operations []porcupine.Operation) bool {
 	parts := [][]porcupine.Operation{operations}
 	if model.Partition != nil {
 		parts = model.Partition(operations)

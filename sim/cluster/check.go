@@ -24,13 +24,13 @@ const pollInterval = 50 * time.Millisecond
 // runBegan is the wall-clock time at which the run began.
 var runBegan = control.Began()
 
-// passed returns the virtual time since the run began.
-func passed() time.Duration { return time.Since(runBegan) }
+// sinceRunBegan returns the virtual time since the run began.
+func sinceRunBegan() time.Duration { return time.Since(runBegan) }
 
 // NewHistory returns an empty history for the operations of clients, with the times of the run. Leave an operation open
 // if its request fails without a definite response: it may have taken effect.
 func (c *Cluster) NewHistory() *check.History {
-	return check.NewHistory(func() (uint64, time.Duration) { return 0, passed().Round(time.Microsecond) })
+	return check.NewHistory(func() (uint64, time.Duration) { return 0, sinceRunBegan().Round(time.Microsecond) })
 }
 
 // Linearizable fails the test under a name, and ends it, if no order of the operations explains their responses. The
@@ -53,10 +53,10 @@ func (c *Cluster) Linearizable(name string, model porcupine.Model, h *check.Hist
 	}()
 	s := <-judged
 	if len(s.Outcome.Unknown) > 0 {
-		c.undecided(name, fmt.Sprintf("the %d operations have too many possible orders", h.Len()))
+		c.countUndecided(name, fmt.Sprintf("the %d operations have too many possible orders", h.Len()))
 	}
 	if s.Outcome.Failure != nil {
-		c.broken(name, s.Outcome.Failure.Message+"\n"+s.Contradictions())
+		c.failInvariant(name, s.Outcome.Failure.Message+"\n"+s.Contradictions())
 		c.t.FailNow()
 	}
 	if len(s.Outcome.Unknown) == 0 && slices.ContainsFunc(s.Outcome.Judged, hasResponse) {
@@ -106,8 +106,8 @@ func hasHeld(method, name string) bool {
 // change the schedule. It is a variable so that tests can replace it.
 var sendGap = records.Gap.Send
 
-// undecided counts a run in which a check has no verdict.
-func (c *Cluster) undecided(name, reason string) {
+// countUndecided counts a run in which a check has no verdict.
+func (c *Cluster) countUndecided(name, reason string) {
 	c.t.Helper()
 	c.t.Logf("%s: undecided, %s", name, reason)
 	// Call Reachable through a variable, because `windtunnel test` would list a direct call as a coverage state that
@@ -128,7 +128,7 @@ func (c *Cluster) Always(name string, holds func() error) {
 		defer close(ended)
 		for {
 			if err := holds(); err != nil {
-				c.broken(name, err.Error())
+				c.failInvariant(name, err.Error())
 				return
 			}
 			recordHeld("Always", name)
@@ -160,14 +160,14 @@ func (c *Cluster) Eventually(name string, within time.Duration, holds func() err
 			return
 		}
 		if !time.Now().Before(deadline) {
-			c.broken(name, fmt.Sprintf("not so within %v: %v", within, err))
+			c.failInvariant(name, fmt.Sprintf("not so within %v: %v", within, err))
 			c.t.FailNow()
 		}
 	}
 }
 
-// broken fails the test under the name of an invariant.
-func (c *Cluster) broken(name, message string) {
+// failInvariant fails the test under the name of an invariant.
+func (c *Cluster) failInvariant(name, message string) {
 	c.t.Helper()
 	message = strings.TrimSpace(message)
 	records.Broken.Send(name, message)

@@ -56,8 +56,8 @@ func New(t testing.TB) *Cluster {
 		t.Skipf("it runs programs on simulated machines; in this folder, run: windtunnel test --run '^%s$'", t.Name())
 	}
 	c := &Cluster{t: t, host: &dbstate.Host{T: t}, service: &service{}}
-	if takeTurn(t) > 1 {
-		c.do(control.Request{Action: control.Clear})
+	if awaitClusterTurn(t) > 1 {
+		c.askHost(control.Request{Action: control.Clear})
 	}
 	t.Cleanup(c.finish)
 	return c
@@ -84,7 +84,7 @@ func (c *Cluster) notify(text string) {
 func (c *Cluster) Add(name string) *Node {
 	c.t.Helper()
 	n := &Node{c, name}
-	n.do(control.Request{Action: control.Add})
+	n.askHost(control.Request{Action: control.Add})
 	if c.authority != nil {
 		n.installCertificate(c.authority)
 	}
@@ -113,10 +113,10 @@ func (c *Cluster) Run(name, program string, args ...string) (output string, code
 	return c.Add(name).Run(program, args...)
 }
 
-// do asks the host for an action and waits until it has taken effect.
-func (c *Cluster) do(r control.Request) control.Reply {
+// askHost asks the host for an action and waits until it has taken effect.
+func (c *Cluster) askHost(r control.Request) control.Reply {
 	c.t.Helper()
-	c.service.note(r)
+	c.service.recordRequest(r)
 	reply, err := c.host.Send(r)
 	if err != nil {
 		c.t.Fatal(err)

@@ -41,11 +41,11 @@ func (c *Cluster) CheckCounter(n Counter) {
 	read := w.numberReader(n.Read)
 	// A read comes first, because each increment that fails while the servers start widens the bounds.
 	first := []prerequisite{{respondsBeforeFaults, read}, {writesBeforeFaults, increment}}
-	if secondModel { // A failure file of an early version is replayed; it was recorded without this increment.
+	if replaysModel2 { // A failure file of an early version is replayed; it was recorded without this increment.
 		first = first[:1]
 	}
 	w.run(first, checkCounterRead(n.StaleReads), client{increment, maxThinkTime}, client{read, maxThinkTime})
-	if singleCheck { // A failure file is replayed that was recorded without checkRecovery.
+	if skipsRecoveryCheck { // A failure file is replayed that was recorded without checkRecovery.
 		w.judge(read, n.StaleReads, checkCounter)
 		w.requireWrite(increment)
 		return
@@ -68,7 +68,7 @@ func checkCounter(h history, staleReads bool) anomaly {
 	if staleReads { // a replica may also count an increment that is not durable yet
 		earlier = nil
 	}
-	final := successes(h.reads[h.final:])
+	final := successes(h.reads[h.firstFinalRead:])
 	var lost anomaly
 	lacking := 0
 	for _, read := range final {
@@ -82,7 +82,7 @@ func checkCounter(h history, staleReads bool) anomaly {
 	}
 	for _, read := range reads {
 		if text, involved := shortfall(acknowledged, earlier, read); text != "" {
-			return nothingStale.brokenBy("the %s", text).involving(involved...)
+			return noStaleReads.brokenBy("the %s", text).involving(involved...)
 		}
 	}
 	return anomaly{}

@@ -35,7 +35,7 @@ type DiskOptions struct {
 // Disks sets the kind of disk for the nodes that start after this call.
 func (c *Cluster) Disks(o DiskOptions) {
 	c.t.Helper()
-	c.do(control.Request{Action: control.Disks, Disk: control.Disk{Strict: o.Strict, Sector: o.Sector}})
+	c.askHost(control.Request{Action: control.Disks, Disk: control.Disk{Strict: o.Strict, Sector: o.Sector}})
 }
 
 // FailSync makes the next sync of the program fail. What it was to write is lost, and later syncs do not write it, as
@@ -81,7 +81,7 @@ func (d *Disk) WriteFile(name string, data []byte) {
 // program does not learn of it. Restart starts the program again.
 func (n *Node) CutPowerAt(operation int, after bool) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.CutPower, Disk: control.Disk{Operation: operation, After: after}})
+	n.askHost(control.Request{Action: control.CutPower, Disk: control.Disk{Operation: operation, After: after}})
 }
 
 // CrashStates gives the disk several states that the latest power cut may have left, one for each iteration of the
@@ -110,5 +110,5 @@ func (d *Disk) CrashStates(draws int) iter.Seq[int] {
 
 func (d *Disk) do(action control.Action, disk control.Disk) control.Reply {
 	d.n.c.t.Helper()
-	return d.n.do(control.Request{Action: action, Disk: disk})
+	return d.n.askHost(control.Request{Action: action, Disk: disk})
 }

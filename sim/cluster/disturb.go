@@ -76,12 +76,12 @@ func (c *Cluster) disturb(action control.Action, nodes []*Node, faults []Fault) 
 	for _, fault := range faults {
 		r.Faults = append(r.Faults, string(fault))
 	}
-	return c.do(r)
+	return c.askHost(r)
 }
 
 // Calm ends all faults that Disturb has injected. All programs run again when it returns, though they may not be ready
 // yet. It waits for a program that Restarts is shutting down, which can take up to 30 s.
 func (c *Cluster) Calm() {
 	c.t.Helper()
-	c.do(control.Request{Action: control.Calm})
+	c.askHost(control.Request{Action: control.Calm})
 }

@@ -10,17 +10,17 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// secondModel says that the run replays a failure from version 1 or 2 of the simulated machine, whose checks did not
+// replaysModel2 says that the run replays a failure from version 1 or 2 of the simulated machine, whose checks did not
 // require successful operations. It is read once, because reading the environment in a test would renumber the points
 // of its schedule.
-var secondModel = os.Getenv(control.SecondModelVariable) != ""
+var replaysModel2 = os.Getenv(control.SecondModelVariable) != ""
 
 // requireResponse handles a history in which no operation has returned, and which therefore passes the check against
 // any model. Faults or the seed can cause that, so the run counts as undecided. But if the baseline run ends without a
 // single history that has a response, the mistake is in the test, and the test fails.
 func (c *Cluster) requireResponse(name string, h *check.History) {
 	c.t.Helper()
-	if secondModel {
+	if replaysModel2 {
 		return
 	}
 	operations := h.Operations()
@@ -32,13 +32,13 @@ func (c *Cluster) requireResponse(name string, h *check.History) {
 	if len(operations) > 0 {
 		cause = fmt.Sprintf("none of the %d operations has returned", len(operations))
 	}
-	c.undecided(name, cause)
-	if c.do(control.Request{Action: control.IsBaseline}).Absent { // not the baseline run
+	c.countUndecided(name, cause)
+	if c.askHost(control.Request{Action: control.IsBaseline}).Absent { // not the baseline run
 		return
 	}
 	c.t.Cleanup(func() {
 		if !c.checkedHistory.Load() && !c.t.Failed() {
-			c.broken(name+": nothing was checked", cause+", although the run has no injected faults\n"+
+			c.failInvariant(name+": nothing was checked", cause+", although the run has no injected faults\n"+
 				"record each request with History.Call, call Return when it succeeds, and make sure that some do")
 		}
 	})

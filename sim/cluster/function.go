@@ -15,13 +15,13 @@ func known() {}
 // constantOf returns the address of what a function value points to.
 func constantOf(f func()) uintptr { return *(*uintptr)(unsafe.Pointer(&f)) }
 
-// numberOf returns a nonzero number that identifies f in the binary. ok is false if f captures variables.
-func numberOf(f func()) (number uint64, ok bool) {
+// functionID returns a nonzero number that identifies f in the binary. ok is false if f captures variables.
+func functionID(f func()) (number uint64, ok bool) {
 	distance := int64(constantOf(f)) - int64(constantOf(known))
 	return uint64(distance + maxDistance), distance > -maxDistance && distance < maxDistance
 }
 
-// functionOf is the opposite of numberOf.
+// functionOf is the opposite of functionID.
 func functionOf(number uint64) func() {
 	address := uintptr(int64(constantOf(known)) + int64(number) - maxDistance)
 	return *(*func())(unsafe.Pointer(&address))

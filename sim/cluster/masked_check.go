@@ -13,7 +13,7 @@ import (
 )
 
 // maskedCheck is the variant of SerialEquivalence and RetrySafety that replays failure files which were stored with
-// version 2 of the simulation's behavior; see secondModel. It masks, or leaves out, the columns that differ between
+// version 2 of the simulation's behavior; see replaysModel2. It masks, or leaves out, the columns that differ between
 // serial runs. Those files identify messages and points by number, so neither maskedCheck nor the type snapshot may
 // change.
 type maskedCheck struct {
@@ -88,7 +88,7 @@ func (s *maskedCheck) startService() {
 // setReporting decides, by control.Mute or control.Unmute, whether reports show the database statements that follow.
 func (s *maskedCheck) setReporting(action control.Action) {
 	s.c.t.Helper()
-	s.c.do(control.Request{Action: action, Guest: &control.Guest{}})
+	s.c.askHost(control.Request{Action: action, Guest: &control.Guest{}})
 }
 
 // judge fails the test, as a violation of the invariant name, unless one of the serial orders gives the data and
@@ -128,7 +128,7 @@ func (s *maskedCheck) judge(name, how string, seen snapshot, orders [][]int) {
 			}
 		}
 	}
-	s.c.broken(name+" in "+s.c.t.Name(), message.String())
+	s.c.failInvariant(name+" in "+s.c.t.Name(), message.String())
 	s.c.t.FailNow()
 }
 
@@ -154,7 +154,7 @@ const shiftSequences = `SELECT setval(name, nextval(name) + 1000) FROM (
 // runSerially sends requests one by one to a new cluster. With shifted, it first runs shiftSequences.
 func (s *maskedCheck) runSerially(order []int, shifted bool) snapshot {
 	s.c.t.Helper()
-	s.c.do(control.Request{Action: control.Clear})
+	s.c.askHost(control.Request{Action: control.Clear})
 	s.startService()
 	if shifted {
 		s.db.Query(shiftSequences)

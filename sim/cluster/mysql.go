@@ -33,7 +33,7 @@ func (c *Cluster) MySQL(name string, options ...DatabaseOption) *MySQL {
 		c.t.Fatalf("cluster: start %s: StandbyOf is an option of PostgreSQL only", name)
 	}
 	m := &MySQL{Node: c.Add(name)}
-	reply := m.do(control.Request{Action: control.Start, Guest: guest})
+	reply := m.askHost(control.Request{Action: control.Start, Guest: guest})
 	m.database = cmp.Or(reply.Database, control.Database)
 	session, _ := m.connect()
 	session.Close()
@@ -43,7 +43,7 @@ func (c *Cluster) MySQL(name string, options ...DatabaseOption) *MySQL {
 				c.t.Fatalf("cluster: migrate %s: %v", name, err)
 			}
 		}
-		m.do(control.Request{Action: control.Snapshot, Guest: guest})
+		m.askHost(control.Request{Action: control.Snapshot, Guest: guest})
 	}
 	return m
 }

@@ -11,7 +11,7 @@ import (
 // first, as on Linux. Several partitions can be in force at once.
 func (c *Cluster) Partition(side ...*Node) {
 	c.t.Helper()
-	c.do(control.Request{Action: control.Partition, Nodes: namesOf(side)})
+	c.askHost(control.Request{Action: control.Partition, Nodes: namesOf(side)})
 }
 
 // Links selects the links between two groups of nodes, and says what Split does to them.
@@ -35,27 +35,27 @@ type Links struct {
 func (c *Cluster) Split(l Links) {
 	c.t.Helper()
 	links := control.Links{Others: namesOf(l.To), OneWay: l.OneWay, Loss: l.Loss}
-	c.do(control.Request{Action: control.Split, Nodes: namesOf(l.From), Split: links})
+	c.askHost(control.Request{Action: control.Split, Nodes: namesOf(l.From), Split: links})
 }
 
 // Busiest returns the server that has exchanged the most messages with other servers in the last few seconds. Among
 // three or more that have a leader, that is usually the leader. Compare it with other nodes by Name.
 func (c *Cluster) Busiest() *Node {
 	c.t.Helper()
-	return &Node{c, c.do(control.Request{Action: control.Busiest}).Node}
+	return &Node{c, c.askHost(control.Request{Action: control.Busiest}).Node}
 }
 
 // Heal ends all partitions and splits.
 func (c *Cluster) Heal() {
 	c.t.Helper()
-	c.do(control.Request{Action: control.Heal})
+	c.askHost(control.Request{Action: control.Heal})
 }
 
 // Latency sets the range of the time that messages take, within 10µs to a minute. The seed of the run picks each
 // latency in that range. The default is 500µs to 1ms. A shorter latency makes the run slower.
 func (c *Cluster) Latency(minimum, maximum time.Duration) {
 	c.t.Helper()
-	c.do(control.Request{Action: control.Latency, Min: minimum, Max: maximum})
+	c.askHost(control.Request{Action: control.Latency, Min: minimum, Max: maximum})
 }
 
 func namesOf(nodes []*Node) (names []string) {

@@ -31,19 +31,19 @@ func (n *Node) Name() string { return n.name }
 // The test fails at once if the program ends by itself, and shows what it has printed; see RestartOnExit.
 func (n *Node) Start(program string, args ...string) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.Start, Program: program, Args: args, Env: os.Environ()})
+	n.askHost(control.Request{Action: control.Start, Program: program, Args: args, Env: os.Environ()})
 }
 
 // StartFunc is Start for a function, which runs in a process of its own, with args in os.Args. It must be a declared
 // function, or one that uses no variable of the function around it.
 func (n *Node) StartFunc(program func(), args ...string) {
 	n.c.t.Helper()
-	function, ok := numberOf(program)
+	function, ok := functionID(program)
 	if !ok {
 		n.c.t.Fatalf("cluster: start %s: the function uses variables of the test, which another process does not "+
 			"have: declare it outside, and pass arguments", n.name)
 	}
-	n.do(control.Request{Action: control.Start, Function: function, Args: args, Env: os.Environ()})
+	n.askHost(control.Request{Action: control.Start, Function: function, Args: args, Env: os.Environ()})
 }
 
 // Setenv sets an environment variable for the programs that the machine starts or restarts later. The simulation
@@ -54,7 +54,7 @@ func (n *Node) Setenv(name, value string) {
 		n.c.t.Fatalf("cluster: setenv %s: %q=%q is not valid: it needs a name without \"=\", and no NUL bytes",
 			n.name, name, value)
 	}
-	n.do(control.Request{Action: control.Setenv, Env: []string{name + "=" + value}})
+	n.askHost(control.Request{Action: control.Setenv, Env: []string{name + "=" + value}})
 }
 
 // RestartOnExit makes the machine start its program again when that exits by itself, as a supervisor does. With codes,
@@ -64,7 +64,7 @@ func (n *Node) Setenv(name, value string) {
 // by Kill, PowerOff, SIGTERM, SIGINT, SIGQUIT or SIGKILL, stays down until Restart.
 func (n *Node) RestartOnExit(codes ...int) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.RestartOnExit, Codes: codes})
+	n.askHost(control.Request{Action: control.RestartOnExit, Codes: codes})
 }
 
 // WaitForPort waits until the machine accepts a TCP connection on a port, and closes that connection. The test fails if
@@ -87,63 +87,63 @@ func (n *Node) WaitForPort(port int) {
 // Launch is Start for a program that may end by itself, such as a client. Disturb leaves it alone.
 func (n *Node) Launch(program string, args ...string) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.Start, Program: program, Args: args, Env: os.Environ(), Ends: true})
+	n.askHost(control.Request{Action: control.Start, Program: program, Args: args, Env: os.Environ(), Ends: true})
 }
 
 // Run is Launch and Wait. It also returns what the program has printed.
 func (n *Node) Run(program string, args ...string) (output string, code int) {
 	n.c.t.Helper()
 	n.Launch(program, args...)
-	reply := n.do(control.Request{Action: control.Wait})
+	reply := n.askHost(control.Request{Action: control.Wait})
 	return string(reply.Output), reply.Code
 }
 
 // PowerOff cuts the power of the machine: its program ends where it is, and what it has not synced may be lost. Others
 // notice it by their own timeouts, such as keep-alive, or never.
-func (n *Node) PowerOff() { n.c.t.Helper(); n.do(control.Request{Action: control.PowerOff}) }
+func (n *Node) PowerOff() { n.c.t.Helper(); n.askHost(control.Request{Action: control.PowerOff}) }
 
 // Kill ends the program as SIGKILL does. The machine keeps its files and closes its connections.
-func (n *Node) Kill() { n.c.t.Helper(); n.do(control.Request{Action: control.Kill}) }
+func (n *Node) Kill() { n.c.t.Helper(); n.askHost(control.Request{Action: control.Kill}) }
 
 // Restart starts the program again, after PowerOff, Kill, or its end. Without arguments, the program gets its previous
 // arguments.
 func (n *Node) Restart(args ...string) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.Restart, Args: args})
+	n.askHost(control.Request{Action: control.Restart, Args: args})
 }
 
 // Pause freezes the program, as the migration of a virtual machine does. Time keeps passing.
-func (n *Node) Pause() { n.c.t.Helper(); n.do(control.Request{Action: control.Pause}) }
+func (n *Node) Pause() { n.c.t.Helper(); n.askHost(control.Request{Action: control.Pause}) }
 
 // Resume lets a paused program continue.
-func (n *Node) Resume() { n.c.t.Helper(); n.do(control.Request{Action: control.Resume}) }
+func (n *Node) Resume() { n.c.t.Helper(); n.askHost(control.Request{Action: control.Resume}) }
 
 // Signal sends the program a signal, unless it has ended. The program is then allowed to exit.
 func (n *Node) Signal(s syscall.Signal) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.Signal, Signal: int(s)})
+	n.askHost(control.Request{Action: control.Signal, Signal: int(s)})
 }
 
 // SetClock offsets the machine's wall clock from the true time: ahead if by is positive, behind if it is negative.
 func (n *Node) SetClock(by time.Duration) {
 	n.c.t.Helper()
-	n.do(control.Request{Action: control.SetClock, By: by})
+	n.askHost(control.Request{Action: control.SetClock, By: by})
 }
 
 // Output returns what the program has printed, also before a Restart.
 func (n *Node) Output() string {
 	n.c.t.Helper()
-	return string(n.do(control.Request{Action: control.Output}).Output)
+	return string(n.askHost(control.Request{Action: control.Output}).Output)
 }
 
 // Wait waits until the program has ended, and returns its exit code: -1 if a signal has ended it.
 func (n *Node) Wait() int {
 	n.c.t.Helper()
-	return n.do(control.Request{Action: control.Wait}).Code
+	return n.askHost(control.Request{Action: control.Wait}).Code
 }
 
-func (n *Node) do(r control.Request) control.Reply {
+func (n *Node) askHost(r control.Request) control.Reply {
 	n.c.t.Helper()
 	r.Node = n.name
-	return n.c.do(r)
+	return n.c.askHost(r)
 }

@@ -53,7 +53,7 @@ func (c *Cluster) CheckQueue(q Queue) {
 	first := []prerequisite{{respondsBeforeFaults, enqueue}}
 	w.run(first, checkDequeue(q.AtLeastOnce), client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
 	// an old failure file is replayed, whose run checked the servers only once
-	if singleCheck {
+	if skipsRecoveryCheck {
 		w.judgeQueue(dequeue, q.AtLeastOnce, 0)
 		w.requireWrite(enqueue)
 		w.requireDelivery(enqueue, dequeue)
@@ -74,7 +74,7 @@ func (w *workload) judgeQueue(dequeue call, atLeastOnce bool, givenUp int) int {
 	w.report(w.drain(dequeue, atLeastOnce, givenUp))
 	missing := undelivered(w.history)
 	if len(missing) > givenUp {
-		w.c.undecided(string(nothingLost), "failed dequeues may have taken "+list(missing))
+		w.c.countUndecided(string(nothingLost), "failed dequeues may have taken "+formatRanges(missing))
 	}
 	return len(missing)
 }
@@ -86,7 +86,7 @@ func (w *workload) requireDelivery(enqueue, dequeue call) {
 	delivered := func() bool {
 		return slices.ContainsFunc(w.history.reads, func(op operation) bool { return len(op.values) > 0 })
 	}
-	if secondModel || delivered() { // secondModel: a replay of a run from before this check
+	if replaysModel2 || delivered() { // replaysModel2: a replay of a run from before this check
 		return
 	}
 	w.c.Eventually("a dequeue returns an element", recoveryTime, func() error {
@@ -176,7 +176,7 @@ func checkQueue(h history, atLeastOnce bool) anomaly {
 	if len(missing) <= failed {
 		return anomaly{}
 	}
-	text := fmt.Sprintf("no dequeue returned %s\n%d was acknowledged %v", list(missing), missing[0],
+	text := fmt.Sprintf("no dequeue returned %s\n%d was acknowledged %v", formatRanges(missing), missing[0],
 		h.writes[missing[0]-1])
 	if failed > 0 {
 		text += fmt.Sprintf("\nfailed dequeues explain at most %d of these %d", failed, len(missing))

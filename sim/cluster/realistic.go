@@ -22,7 +22,7 @@ const (
 // New.
 func (c *Cluster) UseRealisticNetwork() {
 	c.t.Helper()
-	c.do(control.Request{Action: control.Realistic})
+	c.askHost(control.Request{Action: control.Realistic})
 }
 
 // BlackHole makes the current connections between a node and its peers drop all packets permanently, as when a firewall
@@ -30,7 +30,7 @@ func (c *Cluster) UseRealisticNetwork() {
 // node, including its connections to the test. It needs UseRealisticNetwork.
 func (c *Cluster) BlackHole(n *Node, peers ...*Node) {
 	c.t.Helper()
-	n.do(control.Request{Action: control.BlackHole, Nodes: namesOf(peers)})
+	n.askHost(control.Request{Action: control.BlackHole, Nodes: namesOf(peers)})
 }
 
 // SetAddresses makes a name resolve to the addresses of up to 16 nodes, in this order. An entry that names no node is a
@@ -38,12 +38,12 @@ func (c *Cluster) BlackHole(n *Node, peers ...*Node) {
 // valid as the name of a node; see Add. It needs UseRealisticNetwork.
 func (c *Cluster) SetAddresses(name string, nodes ...string) {
 	c.t.Helper()
-	c.do(control.Request{Action: control.SetAddresses, Node: name, Nodes: nodes})
+	c.askHost(control.Request{Action: control.SetAddresses, Node: name, Nodes: nodes})
 }
 
 // Vanish is PowerOff for a machine that is replaced, as a pod is. Nothing responds at its address any more, and its
 // name resolves to a new address, at which Restart starts it with its disk. It needs UseRealisticNetwork.
-func (n *Node) Vanish() { n.c.t.Helper(); n.do(control.Request{Action: control.Vanish}) }
+func (n *Node) Vanish() { n.c.t.Helper(); n.askHost(control.Request{Action: control.Vanish}) }
 
 // SetLookups makes each DNS lookup of the machine take some time, up to an hour, and then succeed or fail with a
 // temporary error. Lookups of the machine's own name are not affected. It needs UseRealisticNetwork.
@@ -53,5 +53,5 @@ func (n *Node) SetLookups(take time.Duration, fail bool) {
 	if fail {
 		action = control.FailLookups
 	}
-	n.do(control.Request{Action: action, By: take})
+	n.askHost(control.Request{Action: action, By: take})
 }

@@ -63,7 +63,7 @@ func (c *Cluster) startRedis(name, primary string, args []string) *Redis {
 	}
 	r := &Redis{c.Add(name)}
 	guest := &control.Guest{Kind: control.Redis, Primary: primary, Config: config}
-	r.do(control.Request{Action: control.Start, Guest: guest, Args: args})
+	r.askHost(control.Request{Action: control.Start, Guest: guest, Args: args})
 	r.WaitForPort(control.RedisPort)
 	return r
 }

@@ -40,7 +40,7 @@ func (c *Cluster) CheckRegister(r Register) {
 	w.run([]prerequisite{{respondsBeforeFaults, write}}, checkRegisterRead,
 		client{write, maxThinkTime}, client{read, maxThinkTime})
 	const name = string(linearizable)
-	if singleCheck { // only in replays of failure files that were recorded without checkRecovery
+	if skipsRecoveryCheck { // only in replays of failure files that were recorded without checkRecovery
 		w.readLast(read, false)
 		c.Linearizable(name, model.Register(0), registerHistory(w.history, namesOf(r.Servers)))
 		w.requireWrite(write)
@@ -50,8 +50,8 @@ func (c *Cluster) CheckRegister(r Register) {
 		c.t.Helper()
 		w.readLast(read, false)
 		// The final reads are checked first, because the report of checkRegisterRead names the servers.
-		for _, final := range successes(w.history.reads[w.history.final:]) {
-			if endsEarly {
+		for _, final := range successes(w.history.reads[w.history.firstFinalRead:]) {
+			if stopsAtWrongResponse {
 				w.report(checkRegisterRead(w.history, final))
 			}
 		}

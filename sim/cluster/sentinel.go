@@ -58,7 +58,7 @@ func (c *Cluster) Sentinels(primary *Redis, names ...string) *Sentinels {
 	for _, name := range names {
 		n := c.Add(name)
 		guest := &control.Guest{Kind: control.Redis, Primary: primary.name, Config: config}
-		n.do(control.Request{Action: control.Start, Guest: guest, Args: []string{"--sentinel"}})
+		n.askHost(control.Request{Action: control.Start, Guest: guest, Args: []string{"--sentinel"}})
 		s.Nodes = append(s.Nodes, n)
 	}
 	for _, n := range s.Nodes {

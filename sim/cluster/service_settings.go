@@ -17,11 +17,11 @@ type service struct {
 	quiet   time.Duration       // quiet is the argument of QuietPeriod, or 0.
 }
 
-// note records the nodes and Redis servers that a request to the host starts. It takes no lock, because that would
-// change the schedule of every test, and a search runs one goroutine at a time.
+// recordRequest records the nodes and Redis servers that a request to the host starts. It takes no lock, because that
+// would change the schedule of every test, and a search runs one goroutine at a time.
 //
 //go:norace
-func (s *service) note(r control.Request) {
+func (s *service) recordRequest(r control.Request) {
 	if r.Action == control.Clear {
 		*s = service{}
 	}
@@ -49,7 +49,7 @@ func (s *service) describe(sql dbstate.Server) dbstate.Service {
 		}
 	}
 	// Disturbed has the nodes that may crash while requests are retried.
-	described.Disturbed = dbstate.SurvivingCrashes(s.nodes, all)
+	described.Disturbed = dbstate.CrashSafeNodes(s.nodes, all)
 	return described
 }
 

@@ -41,7 +41,7 @@ func (c *Cluster) CheckSet(s Set) {
 	// The prerequisite is that an Add succeeds before the faults begin. checkSetRead checks each read during the run.
 	w.run([]prerequisite{{respondsBeforeFaults, add}}, checkSetRead(s.StaleReads),
 		client{add, maxThinkTime}, client{read, maxThinkTime})
-	if singleCheck { // a replay of a failure that was recorded before workloads had checkRecovery
+	if skipsRecoveryCheck { // a replay of a failure that was recorded before workloads had checkRecovery
 		w.judge(read, s.StaleReads, checkSet)
 		w.requireWrite(add)
 		return
@@ -61,7 +61,7 @@ func checkSet(h history, staleReads bool) anomaly {
 		return found
 	}
 	known := knownElements(h, staleReads)
-	final := successes(h.reads[h.final:])
+	final := successes(h.reads[h.firstFinalRead:])
 	var lost anomaly
 	lacking := 0
 	for _, read := range final {
@@ -76,7 +76,7 @@ func checkSet(h history, staleReads bool) anomaly {
 	}
 	for _, read := range successes(h.reads) {
 		if missing := known.missingIn(read); len(missing) > 0 {
-			return nothingStale.brokenBy("the read %v %s", read, known.explain(missing)).
+			return noStaleReads.brokenBy("the read %v %s", read, known.explain(missing)).
 				involving(known[missing[0]-1].operation, read)
 		}
 	}
@@ -145,5 +145,5 @@ func (known witnesses) missingIn(read operation) (missing []int) {
 
 func (known witnesses) explain(missing []int) string {
 	w := known[missing[0]-1]
-	return fmt.Sprintf("lacks %s\n%d was %s %v", list(missing), missing[0], w.how, w.operation)
+	return fmt.Sprintf("lacks %s\n%d was %s %v", formatRanges(missing), missing[0], w.how, w.operation)
 }

@@ -41,7 +41,7 @@ func (c *Cluster) startStandby(name string, primaries []*Postgres, own control.G
 		c.t.Fatalf("cluster: start %s: %v", name, err)
 	}
 	p := &Postgres{Node: c.Add(name), database: primary.database, guest: guest}
-	p.do(control.Request{Action: control.Start, Guest: guest})
+	p.askHost(control.Request{Action: control.Start, Guest: guest})
 	p.awaitStreaming(primary, position)
 	return p
 }

@@ -55,7 +55,7 @@ func (c *Cluster) checkStore(disk control.Disk, program string, args []string) {
 	t := c.t
 	t.Helper()
 	s := &storeCheck{t: t, n: &Node{c, "store"}, program: program, args: args, stored: map[int]bool{}}
-	s.strict = s.n.do(control.Request{Action: control.Add, Disk: disk}).Strict
+	s.strict = s.n.askHost(control.Request{Action: control.Add, Disk: disk}).Strict
 	for _, mayLosePower := range []bool{true, true, false} {
 		draws := 1
 		if s.write(mayLosePower) {
@@ -99,12 +99,12 @@ func (s *storeCheck) write(mayLosePower bool) (powerFailed bool) {
 		next = max(next, n+1)
 	}
 	end := s.call(mayLosePower, "write", strconv.Itoa(next))
-	maps.Copy(s.stored, numbers(string(end.Output), "stored"))
+	maps.Copy(s.stored, numbersAfter(string(end.Output), "stored"))
 	switch {
 	case end.Off: // The power has failed.
 		s.after = afterPowerCut
-	// secondModel is set only in replays of failure files that were recorded without this check.
-	case end.Code == 0 && len(s.stored) == 0 && !secondModel:
+	// replaysModel2 is set only in replays of failure files that were recorded without this check.
+	case end.Code == 0 && len(s.stored) == 0 && !replaysModel2:
 		s.fail(control.StoreFails, "write 0 reports no record, so there is nothing to check: it must print "+
 			"\"stored 0\" on a line of its own when that record is durable; it has printed:\n%s", end.Output)
 	case end.Code == 0:
@@ -122,7 +122,7 @@ func (s *storeCheck) write(mayLosePower bool) (powerFailed bool) {
 // call runs the program to its end.
 func (s *storeCheck) call(mayLosePower bool, words ...string) (end control.Reply) {
 	s.t.Helper()
-	s.n.do(control.Request{
+	s.n.askHost(control.Request{
 		Action: control.Start, Program: s.program, Args: slices.Concat(s.args, words), Env: os.Environ(),
 		Ends: true, MayLosePower: mayLosePower,
 	})
@@ -147,7 +147,7 @@ func (s *storeCheck) compare() map[int]bool {
 	if end.Code != 0 {
 		s.fail(control.StoreIsBroken, "after %s, read ends with exit code %d:\n%s", s.after, end.Code, end.Output)
 	}
-	has := numbers(string(end.Output), "has")
+	has := numbersAfter(string(end.Output), "has")
 	for _, n := range slices.Sorted(maps.Keys(s.stored)) {
 		if !has[n] {
 			s.lost = append(s.lost, n)
@@ -155,7 +155,7 @@ func (s *storeCheck) compare() map[int]bool {
 	}
 	if len(s.lost) > 0 {
 		s.fail(control.StoreLosesData, "after %s, it lacks %s, which it had stored; it has %s",
-			s.after, recordNames(s.lost), list(slices.Sorted(maps.Keys(has))))
+			s.after, recordNames(s.lost), formatRanges(slices.Sorted(maps.Keys(has))))
 	}
 	return has
 }
@@ -176,13 +176,13 @@ func (s *storeCheck) fail(verdict control.StoreVerdict, format string, args ...a
 // recordNames names sorted records: "record 19", or "records 0 to 4, 7".
 func recordNames(numbers []int) string {
 	if len(numbers) == 1 {
-		return "record " + list(numbers)
+		return "record " + formatRanges(numbers)
 	}
-	return "records " + list(numbers)
+	return "records " + formatRanges(numbers)
 }
 
-// numbers returns the numbers in the lines of an output that consist of a word and a number.
-func numbers(output, word string) map[int]bool {
+// numbersAfter returns the numbers in the lines of an output that consist of a word and a number.
+func numbersAfter(output, word string) map[int]bool {
 	found := map[int]bool{}
 	for _, line := range regexp.MustCompile(`(?m)^`+word+` (\d+)\r?$`).FindAllStringSubmatch(output, -1) {
 		if n, err := strconv.Atoi(line[1]); err == nil {
@@ -192,8 +192,8 @@ func numbers(output, word string) map[int]bool {
 	return found
 }
 
-// list returns sorted numbers in a short form: "0 to 4, 7".
-func list(numbers []int) string {
+// formatRanges returns sorted numbers in a short form: "0 to 4, 7".
+func formatRanges(numbers []int) string {
 	var parts []string
 	for start := 0; start < len(numbers); {
 		end := start

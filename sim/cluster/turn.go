@@ -15,8 +15,8 @@ var turns struct {
 	count int        // the number of clusters so far
 }
 
-// takeTurn waits until no other test has a cluster, and returns the number of this test's cluster, from 1.
-func takeTurn(t testing.TB) int {
+// awaitClusterTurn waits until no other test has a cluster, and returns the number of this test's cluster, from 1.
+func awaitClusterTurn(t testing.TB) int {
 	t.Helper()
 	turns.mu.Lock()
 	owner := turns.owner

@@ -39,8 +39,8 @@ const (
 
 // workload drives the built-in workloads, such as CheckRegister. It runs their clients, and records what they see.
 //
-// The package variables secondModel and singleCheck are true, and endsEarly is false, only in replays of failure files
-// from earlier versions of windtunnel, whose workloads made other requests.
+// The package variables replaysModel2 and skipsRecoveryCheck are true, and stopsAtWrongResponse is false, only in
+// replays of failure files from earlier versions of windtunnel, whose workloads made other requests.
 type workload struct {
 	faultPlan
 	c         *Cluster
@@ -55,11 +55,11 @@ type workload struct {
 	// reportsWrites says that the host wants to know of each successful write. It changes only while no client runs.
 	reportsWrites bool
 
-	mu        sync.Mutex // mu guards the fields below.
-	history   history
-	events    int        // events counts the beginnings and the ends of operations.
-	watching  bool       // watching says that the clients run, and that each read is checked.
-	wrongRead *operation // wrongRead is the read that was found to be wrong. It halts the clients.
+	mu            sync.Mutex // mu guards the fields below.
+	history       history
+	events        int        // events counts the beginnings and the ends of operations.
+	checkingReads bool       // checkingReads says that the clients run, and that each read is checked.
+	wrongRead     *operation // wrongRead is the read that was found to be wrong. It halts the clients.
 }
 
 // call makes one request to the server with this name, and records it.
@@ -83,7 +83,7 @@ func (c *Cluster) newWorkload(servers []*Node, plan faultPlan, d time.Duration, 
 	if err := plan.validate(); err != nil {
 		c.t.Fatalf("cluster: workload: %v", err)
 	}
-	if len(plan.faults) == 0 && !singleCheck {
+	if len(plan.faults) == 0 && !skipsRecoveryCheck {
 		// A Gap becomes a "not checked" line of the report. SetFaults is its advice.
 		records.Gap.Send("faults in "+c.t.Name()+", whose workload injects none", records.SetFaults)
 	}
@@ -107,11 +107,11 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 	w.c.t.Helper()
 	w.clients, w.checkRead = clients, check
 	if w.limit.Nodes > 0 {
-		w.c.do(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
+		w.c.askHost(control.Request{Action: control.LimitFaults, Number: w.limit.Nodes, By: w.limit.recovery()})
 	}
 	w.length = w.drawLength()
 	reply := control.Reply{Absent: true} // Absent: the faults have not begun
-	if !secondModel && len(w.faults) > 0 {
+	if !replaysModel2 && len(w.faults) > 0 {
 		reply = w.c.disturb(control.DisturbStart, w.disturbed, w.kinds())
 	}
 	early := !reply.Absent
@@ -132,8 +132,8 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		w.reportGaps(history{writes: w.history.writes[writes:], reads: w.history.reads[reads:]})
 	}
 	w.reportsWrites = false
-	if w.everyServer {
-		w.c.do(control.Request{Action: control.Calm, By: recoveryTime})
+	if w.allMustRecover {
+		w.c.askHost(control.Request{Action: control.Calm, By: recoveryTime})
 	} else {
 		w.c.Calm()
 	}
@@ -142,7 +142,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 	if !served {
 		w.requireWrite(first[len(first)-1].call)
 	}
-	if singleCheck && slices.Contains(w.faults, PowerCuts) {
+	if skipsRecoveryCheck && slices.Contains(w.faults, PowerCuts) {
 		w.restartAll((*Node).PowerOff)
 	}
 }
@@ -150,7 +150,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 // hasDiskErrors reports whether the faults may have made an operation of a disk fail.
 func (w *workload) hasDiskErrors() bool {
 	possible := slices.Contains(w.faults, FullDisks) || slices.Contains(w.faults, FailingDisks)
-	if !possible || singleCheck {
+	if !possible || skipsRecoveryCheck {
 		return possible
 	}
 	reply, err := w.c.host.Send(control.Request{Action: control.HasDiskErrors})
@@ -197,7 +197,7 @@ func (w *workload) require(name string, r call, advice string) {
 // after an error of their disk until they are restarted, so they get that restart.
 func (w *workload) requireWrite(write call) {
 	w.c.t.Helper()
-	if secondModel {
+	if replaysModel2 {
 		return
 	}
 	if w.diskFailed {
@@ -212,7 +212,7 @@ func (w *workload) requireWrite(write call) {
 
 // runClients runs each of the clients at each server until a deadline, or until a response is wrong.
 func (w *workload) runClients(end time.Time) {
-	w.watching = endsEarly
+	w.checkingReads = stopsAtWrongResponse
 	var running sync.WaitGroup
 	for _, server := range w.servers {
 		for _, client := range w.clients {
@@ -252,7 +252,7 @@ func (w *workload) readLast(read call, staleReads bool) {
 		name, need = "all servers respond after the faults", len(w.servers)
 	}
 	w.c.Eventually(name, recoveryTime, func() error {
-		w.history.final = len(w.history.reads)
+		w.history.firstFinalRead = len(w.history.reads)
 		return backOff(w.ask(read, need))
 	})
 }
@@ -274,12 +274,12 @@ func (w *workload) judge(read call, staleReads bool, check func(h history, stale
 func (w *workload) report(found anomaly) {
 	w.c.t.Helper()
 	if found.rule != "" {
-		if endsEarly {
+		if stopsAtWrongResponse {
 			for _, op := range found.involved {
 				op.asRecord().Send()
 			}
 		}
-		w.c.broken(string(found.rule), found.text)
+		w.c.failInvariant(string(found.rule), found.text)
 		w.c.t.FailNow()
 	}
 }
@@ -340,8 +340,8 @@ func (w *workload) record(to *[]operation, server string, do func(context.Contex
 	} else if errors.Is(err, ErrRefused) {
 		op.outcome = refused
 	}
-	if isRead && err == nil && w.watching && w.checkRead(w.history, *op).rule != "" {
-		w.watching, w.wrongRead = false, new(*op)
+	if isRead && err == nil && w.checkingReads && w.checkRead(w.history, *op).rule != "" {
+		w.checkingReads, w.wrongRead = false, new(*op)
 	}
 	return err
 }
@@ -349,5 +349,5 @@ func (w *workload) record(to *[]operation, server string, do func(context.Contex
 // nextMoment returns the moment of an event that happens now. The caller holds the lock.
 func (w *workload) nextMoment() moment {
 	w.events++
-	return moment{order: w.events, at: passed().Round(time.Microsecond)}
+	return moment{order: w.events, at: sinceRunBegan().Round(time.Microsecond)}
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// endsEarly says that clients stop at the first wrong response. It is false in replays of failure files from versions
-// whose clients kept running, or whose workloads checked their servers only once (singleCheck).
-var endsEarly = !singleCheck && os.Getenv(control.LateEndVariable) == ""
+// stopsAtWrongResponse says that clients stop at the first wrong response. It is false in replays of failure files from
+// versions whose clients kept running, or whose workloads checked their servers only once (skipsRecoveryCheck).
+var stopsAtWrongResponse = !skipsRecoveryCheck && os.Getenv(control.LateEndVariable) == ""
 
 // errHalted ends a client in place of its next request.
 var errHalted = errors.New("the workload has had a wrong response")
@@ -23,7 +23,7 @@ type readCheck func(h history, read operation) anomaly
 func checkSetRead(staleReads bool) readCheck {
 	return func(h history, read operation) anomaly {
 		reads := append(h.latestReadsBefore(read.began), read)
-		return checkSet(history{writes: h.writes, reads: reads, final: len(reads)}, staleReads)
+		return checkSet(history{writes: h.writes, reads: reads, firstFinalRead: len(reads)}, staleReads)
 	}
 }
 
@@ -35,7 +35,7 @@ func checkCounterRead(staleReads bool) readCheck {
 			return found
 		}
 		if text, involved := shortfall(successes(h.writes), successes(h.reads), read); text != "" {
-			return nothingStale.brokenBy("the %s", text).involving(involved...)
+			return noStaleReads.brokenBy("the %s", text).involving(involved...)
 		}
 		return anomaly{}
 	}
@@ -57,11 +57,11 @@ func (h history) latestReadsBefore(m moment) (latest []operation) {
 // the final reads tell whether the write is lost or the read was stale.
 func (w *workload) reportWrongRead() {
 	read := w.wrongRead
-	w.watching, w.wrongRead = false, nil
+	w.checkingReads, w.wrongRead = false, nil
 	if read == nil {
 		return
 	}
-	if found := w.checkRead(w.history, *read); found.rule != nothingStale { // The writes have their outcomes by now.
+	if found := w.checkRead(w.history, *read); found.rule != noStaleReads { // The writes have their outcomes by now.
 		w.report(found)
 	}
 }

@@ -33,7 +33,7 @@ func requireSameVerdicts(t *rapid.T, h history, early readCheck, isWrong func(hi
 	slices.SortFunc(reads, func(a, b operation) int { return a.ended.order - b.ended.order })
 	for _, read := range reads {
 		known := asOf(h, read.ended)
-		known.final = len(known.reads)
+		known.firstFinalRead = len(known.reads)
 		found := early(known, read)
 		require.Equal(t, isWrong(known), found.rule != "", found.text)
 		if found.rule != "" {

@@ -38,11 +38,11 @@ const (
 
 // faultPlan has the fields by which all workloads describe their faults.
 type faultPlan struct {
-	faults      []Fault
-	disturbed   []*Node // the only nodes that have faults; all if it is empty
-	limit       FaultLimit
-	actions     []Action
-	everyServer bool // the test fails unless every server works again after the faults
+	faults         []Fault
+	disturbed      []*Node // the only nodes that have faults; all if it is empty
+	limit          FaultLimit
+	actions        []Action
+	allMustRecover bool // the test fails unless every server works again after the faults
 }
 
 func (p faultPlan) validate() error {

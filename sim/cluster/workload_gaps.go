@@ -29,12 +29,12 @@ func clientGaps(h history, writers int) (gaps []workloadGap) {
 // reportGaps tells the search what the concurrent clients have not checked. It does so only in the baseline run and in
 // runs of the maximum length: in a shorter run, a single fault can block the clients for the whole time.
 func (w *workload) reportGaps(h history) {
-	if singleCheck { // The run replays a failure file of an earlier version.
+	if skipsRecoveryCheck { // The run replays a failure file of an earlier version.
 		return
 	}
 	gaps := clientGaps(h, len(w.servers))
 	// In the reply to IsBaseline, Absent means that this is not the baseline run.
-	if len(gaps) == 0 || w.length < w.longest && w.c.do(control.Request{Action: control.IsBaseline}).Absent {
+	if len(gaps) == 0 || w.length < w.longest && w.c.askHost(control.Request{Action: control.IsBaseline}).Absent {
 		return
 	}
 	for _, gap := range gaps {

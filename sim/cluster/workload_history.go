@@ -9,9 +9,9 @@ import (
 
 // history is what the clients of a workload have seen. Both lists are in the order in which the operations began.
 type history struct {
-	writes []operation // writes[i] writes the number i+1
-	reads  []operation
-	final  int // the index of the first of the final reads, which follow all writes and faults
+	writes         []operation // writes[i] writes the number i+1
+	reads          []operation
+	firstFinalRead int // the index of the first of the final reads, which follow all writes and faults
 }
 
 // operation is one request of a client.
@@ -82,7 +82,7 @@ const (
 	nothingLost       rule = "no acknowledged write is lost"
 	nothingDuplicated rule = "no write takes effect twice"
 	nothingUnexpected rule = "only what was written is read"
-	nothingStale      rule = "no read is stale"
+	noStaleReads      rule = "no read is stale"
 	linearizable      rule = "the register is linearizable"
 	allRecover        rule = "every server recovers"
 	allAgree          rule = "the replicas agree"

@@ -19,10 +19,10 @@ const (
 	minJitter = 125 * time.Microsecond
 )
 
-// drawLength returns how long the clients and the faults of this run last. Here and below, endsEarly is false only in
-// replays of failure files from versions whose workloads had a fixed length and no common tick.
+// drawLength returns how long the clients and the faults of this run last. Here and below, stopsAtWrongResponse is
+// false only in replays of failure files from versions whose workloads had a fixed length and no common tick.
 func (w *workload) drawLength() time.Duration {
-	if !endsEarly {
+	if !stopsAtWrongResponse {
 		return w.longest
 	}
 	reply, err := w.c.host.Send(control.Request{Action: control.DrawLength, Min: w.shortest, Max: w.longest})
@@ -34,18 +34,18 @@ func (w *workload) drawLength() time.Duration {
 
 // drawPause returns how long a client waits until its next request, which begins shortly after a tick of control.Beat.
 func (c client) drawPause() time.Duration {
-	if !endsEarly {
+	if !stopsAtWrongResponse {
 		return rand.N(c.maxPause)
 	}
 	jitter := rand.N(minJitter << (2 * rand.N(jitters)))
-	return min(control.UntilBeat(passed())+rand.N(c.maxPause).Truncate(control.Beat)+jitter, c.maxPause)
+	return min(control.UntilBeat(sinceRunBegan())+rand.N(c.maxPause).Truncate(control.Beat)+jitter, c.maxPause)
 }
 
 // backOff waits for the next tick after an error, and returns the error. Without that wait, polling a cluster during
 // one leader election would send more requests than all clients send in a short run.
 func backOff(err error) error {
-	if err != nil && endsEarly {
-		time.Sleep(control.UntilBeat(passed() + pollInterval))
+	if err != nil && stopsAtWrongResponse {
+		time.Sleep(control.UntilBeat(sinceRunBegan() + pollInterval))
 	}
 	return err
 }

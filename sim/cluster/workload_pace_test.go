@@ -20,7 +20,7 @@ func TestClientsSendTheirRequestsShortlyAfterACommonTick(t *testing.T) {
 			pause := client{maxPause: maxThinkTime}.drawPause()
 			time.Sleep(pause)
 			require.LessOrEqual(t, pause, maxThinkTime)
-			require.Less(t, passed()%control.Beat, 32*time.Millisecond)
+			require.Less(t, sinceRunBegan()%control.Beat, 32*time.Millisecond)
 		}
 	})
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// singleCheck says that the run replays a failure that was recorded when workloads checked their servers only once, as
-// they did up to version 2 of the simulated machine (secondModel). Such a run skips checkRecovery, whose calls of
-// t.Helper would add scheduling points and so break the replay.
-var singleCheck = secondModel || os.Getenv(control.SingleCheckVariable) != ""
+// skipsRecoveryCheck says that the run replays a failure that was recorded when workloads checked their servers only
+// once, as they did up to version 2 of the simulated machine (replaysModel2). Such a run skips checkRecovery, whose
+// calls of t.Helper would add scheduling points and so break the replay.
+var skipsRecoveryCheck = replaysModel2 || os.Getenv(control.SingleCheckVariable) != ""
 
 const (
 	// warningTime replaces recoveryTime where a server that serves no requests causes only a warning. It is short,
@@ -56,7 +56,7 @@ func (w *workload) checkRecovery(r recovery) {
 	// A run may draw a shorter length for the workload. Tell the host, because the rest of the test may wrongly assume
 	// that the full time has passed.
 	if w.length < w.longest && !w.c.t.Failed() {
-		w.c.do(control.Request{Action: control.EndShortWorkload})
+		w.c.askHost(control.Request{Action: control.EndShortWorkload})
 	}
 }
 
@@ -79,7 +79,7 @@ func (w *workload) checkService(r recovery) {
 	r.judge()                        // Judge first, because a new write to a register would hide a lost write.
 	w.requireWrite(r.write)
 	silent := w.awaitServers(r, since)
-	if len(silent) > 0 && w.everyServer && w.diskFailed {
+	if len(silent) > 0 && w.allMustRecover && w.diskFailed {
 		w.restartAll((*Node).Kill)
 		silent = w.awaitServers(r, moment{order: w.events})
 	}
@@ -101,7 +101,7 @@ func (w *workload) checkReplicas(r recovery) {
 	// With stale reads, judge lets replicas differ in writes that returned an error. Wait until they agree on these
 	// writes, too.
 	for end := time.Now().Add(w.patience()); ; {
-		found := findDisagreement(w.history.reads[w.history.final:])
+		found := findDisagreement(w.history.reads[w.history.firstFinalRead:])
 		if found.rule == "" || !time.Now().Before(end) {
 			w.reportOrWarn(found, "the replicas differ in writes that have failed")
 			return
@@ -113,7 +113,7 @@ func (w *workload) checkReplicas(r recovery) {
 
 // patience returns how long the workload waits for a single server.
 func (w *workload) patience() time.Duration {
-	if w.everyServer {
+	if w.allMustRecover {
 		return recoveryTime
 	}
 	return warningTime
@@ -122,7 +122,7 @@ func (w *workload) patience() time.Duration {
 // reportOrWarn handles an anomaly that some systems have by design. The summary is the same in each run that has it.
 func (w *workload) reportOrWarn(found anomaly, summary string) {
 	w.c.t.Helper()
-	if w.everyServer {
+	if w.allMustRecover {
 		w.report(found)
 	} else if found.rule != "" {
 		// The test has not asked for this check, so the run still counts as a pass. A Gap record tells the user what
@@ -148,7 +148,7 @@ func (w *workload) awaitServers(r recovery, since moment) []silence {
 		}
 		silent := w.history.silentSince(since, namesOf(w.servers))
 		waits := slices.ContainsFunc(silent, func(s silence) bool {
-			return w.everyServer || s.noRead && isShared(w.history.reads) || s.noWrite && isShared(w.history.writes)
+			return w.allMustRecover || s.noRead && servedBySeveral(w.history.reads) || s.noWrite && servedBySeveral(w.history.writes)
 		})
 		if !waits || !time.Now().Before(end) {
 			return silent
@@ -200,9 +200,9 @@ func (h history) silentSince(since moment, servers []string) (silent []silence) 
 	return silent
 }
 
-// isShared reports whether two servers have served some of the operations at about the same time. If so, that kind of
-// request is not served by a leader alone.
-func isShared(all []operation) bool {
+// servedBySeveral reports whether two servers have served some of the operations at about the same time. If so, that
+// kind of request is not served by a leader alone.
+func servedBySeveral(all []operation) bool {
 	served := successes(all)
 	for i := 1; i < len(served); i++ {
 		if a, b := served[i-1], served[i]; a.server != b.server && b.began.at-a.began.at < maxThinkTime {
@@ -220,7 +220,7 @@ func findDisagreement(reads []operation) anomaly {
 			if len(extra) > 0 {
 				slices.Sort(extra)
 				return allAgree.brokenBy("the final read %v returned %s, but the final read %v did not",
-					a, list(extra), b)
+					a, formatRanges(extra), b)
 			}
 		}
 	}

@@ -28,11 +28,11 @@ func TestOnlyRequestsAfterTheFaultsShowARecovery(t *testing.T) {
 func TestServersBeforeAndAfterAFailoverDoNotCountAsServingTogether(t *testing.T) {
 	writes := script("w w").writes
 	writes[1].server = "b"
-	require.False(t, isShared(writes))
+	require.False(t, servedBySeveral(writes))
 	writes[1].began.at = maxThinkTime / 2
-	require.True(t, isShared(writes))
+	require.True(t, servedBySeveral(writes))
 	writes[1].outcome = refused
-	require.False(t, isShared(writes))
+	require.False(t, servedBySeveral(writes))
 }
 
 func TestReplicasAgreeInAnyOrder(t *testing.T) {

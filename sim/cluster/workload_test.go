@@ -42,7 +42,7 @@ func script(text string) (h history) {
 		case 'r':
 			h.reads = append(h.reads, op)
 		default:
-			h.final = len(h.reads)
+			h.firstFinalRead = len(h.reads)
 		}
 	}
 	return h
@@ -70,8 +70,8 @@ func TestAnomaliesOfSets(t *testing.T) {
 		{"w w w | r1", nothingLost, nothingLost,
 			"the final read at a (4s to 5s) lacks 2 to 3\n2 was acknowledged at a (1s to 2s)"},
 		{"w? r1 | r", nothingLost, "", "the final read at a (3s to 4s) lacks 1\n1 was read at a (1s to 2s)"},
-		{"w r | r1", nothingStale, "", "the read at a (1s to 2s) lacks 1\n1 was acknowledged at a (0s to 1s)"},
-		{"w | r1 r", nothingStale, nothingLost, "the read at a (3s to 4s) lacks 1\n1 was acknowledged at a (0s to 1s)"},
+		{"w r | r1", noStaleReads, "", "the read at a (1s to 2s) lacks 1\n1 was acknowledged at a (0s to 1s)"},
+		{"w | r1 r", noStaleReads, nothingLost, "the read at a (3s to 4s) lacks 1\n1 was acknowledged at a (0s to 1s)"},
 		{"w w | r1,2,1", nothingDuplicated, nothingDuplicated, "the read at a (3s to 4s) returned 1 more than once\n" +
 			"1 was acknowledged at a (0s to 1s)"},
 		{"w? | r1,1", nothingDuplicated, nothingDuplicated, "the read at a (2s to 3s) returned 1 more than once\n" +
@@ -94,7 +94,7 @@ func TestAnomaliesOfCounters(t *testing.T) {
 			"increments that were acknowledged before it: 2"},
 		{"w? r1 w | r1", nothingLost, "", "the final read at a (4s to 5s) returned 1, and must be at least 2\n" +
 			"the read at a (1s to 2s) returned 1; increments that were sent and acknowledged in between: 1"},
-		{"w r0 | r1", nothingStale, "", "the read at a (1s to 2s) returned 0, and must be at least 1\n" +
+		{"w r0 | r1", noStaleReads, "", "the read at a (1s to 2s) returned 0, and must be at least 1\n" +
 			"increments that were acknowledged before it: 1"},
 		{"w w! | r2", nothingDuplicated, nothingDuplicated,
 			"the read at a (3s to 4s) returned 2, but only 1 increments were sent and not refused\n" +
@@ -163,7 +163,7 @@ func drawHistory(t *rapid.T, s server, finalReads int) (h history) {
 	for len(pending) > 0 {
 		step(0)
 	}
-	h.final = len(h.reads)
+	h.firstFinalRead = len(h.reads)
 	for range finalReads {
 		read := operation{server: "a", began: now(), outcome: succeeded, values: s.read(), ended: now()}
 		h.reads = append(h.reads, read)
@@ -210,9 +210,9 @@ func TestACorrectCounterPassesUntilItLeavesItsBounds(t *testing.T) {
 		staleReads := rapid.Bool().Draw(t, "stale reads")
 		require.Zero(t, checkCounter(h, staleReads))
 		drawAcknowledged(t, h)
-		h.reads[h.final].values[0] = len(successes(h.writes)) - 1
+		h.reads[h.firstFinalRead].values[0] = len(successes(h.writes)) - 1
 		require.Equal(t, nothingLost, checkCounter(h, staleReads).rule)
-		h.reads[h.final].values[0] = len(h.writes) + 1
+		h.reads[h.firstFinalRead].values[0] = len(h.writes) + 1
 		require.Equal(t, nothingDuplicated, checkCounter(h, staleReads).rule)
 	})
 }

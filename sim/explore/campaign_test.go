@@ -68,7 +68,7 @@ func TestNewFailureIsReportedWhileTheCampaignContinues(t *testing.T) {
 	runs := 0
 	after := map[string]int{} // number of runs that had ended, by key
 	r := campaign(t, explore.Campaign{
-		Scenarios: []explore.Scenario{rare, safe}, Seeds: 2000, Parallel: 2, Collect: true,
+		Scenarios: []explore.Scenario{rare, safeScenario}, Seeds: 2000, Parallel: 2, Collect: true,
 		Each: func(explore.Ran) { runs++ },
 		NewFailure: func(scenario string, found explore.Found) {
 			assert.Equal(t, rare.Name, scenario)
@@ -134,7 +134,7 @@ func TestCollectReportsTheRunWithTheFewestChoices(t *testing.T) {
 func TestSeedsAreDistributedEvenly(t *testing.T) {
 	var order []string
 	campaign(t, explore.Campaign{
-		Scenarios: []explore.Scenario{safe, {Name: "toys/other", Body: safe.Body}}, Seeds: 3, Parallel: 1,
+		Scenarios: []explore.Scenario{safeScenario, {Name: "toys/other", Body: safeScenario.Body}}, Seeds: 3, Parallel: 1,
 		Each: func(ran explore.Ran) { order = append(order, ran.Scenario) },
 	})
 	assert.Equal(t, []string{
@@ -143,7 +143,7 @@ func TestSeedsAreDistributedEvenly(t *testing.T) {
 }
 
 func TestRunsGoToTheScenarioThatIsChosen(t *testing.T) {
-	toys := []explore.Scenario{safe, rare, safe}
+	toys := []explore.Scenario{safeScenario, rare, safeScenario}
 	left, opened := 60, map[int]bool{}
 	reports := campaign(t, explore.Campaign{
 		Scenarios: toys, Seeds: 50, TwinEvery: -1, Choose: func(open []int) int {
@@ -166,7 +166,7 @@ func TestFailureEndsItsOwnScenarioOnly(t *testing.T) {
 		return explore.Outcome{Failure: &explore.Failure{Key: "always"}}
 	}}
 	reports := campaign(t, explore.Campaign{
-		Scenarios: []explore.Scenario{always, safe}, Seeds: 50, Parallel: 1, TwinEvery: -1,
+		Scenarios: []explore.Scenario{always, safeScenario}, Seeds: 50, Parallel: 1, TwinEvery: -1,
 	})
 	assert.Equal(t, 1, reports[0].Runs)
 	assert.Equal(t, 50, reports[1].Runs)
@@ -175,7 +175,7 @@ func TestFailureEndsItsOwnScenarioOnly(t *testing.T) {
 func TestTimeIsBoundedButEveryScenarioGetsItsMinimumRuns(t *testing.T) {
 	need.FineClock(t)
 	reports := campaign(t, explore.Campaign{
-		Scenarios: []explore.Scenario{safe, {Name: "toys/other", Body: safe.Body}},
+		Scenarios: []explore.Scenario{safeScenario, {Name: "toys/other", Body: safeScenario.Body}},
 		For:       time.Nanosecond, AtLeast: 7,
 	})
 	assert.Equal(t, 7, reports[0].Runs)
@@ -186,7 +186,7 @@ func TestCancelledCampaignReportsWhatItHas(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	reports, err := explore.Campaign{
-		Scenarios: []explore.Scenario{safe}, For: time.Hour, Parallel: 1,
+		Scenarios: []explore.Scenario{safeScenario}, For: time.Hour, Parallel: 1,
 		Each: func(ran explore.Ran) {
 			if ran.Index == 9 {
 				cancel()
@@ -198,7 +198,7 @@ func TestCancelledCampaignReportsWhatItHas(t *testing.T) {
 }
 
 func TestReportSumsWhatRunsReached(t *testing.T) {
-	r := campaign(t, explore.Campaign{Scenarios: []explore.Scenario{safe}, Seeds: 30})[0]
+	r := campaign(t, explore.Campaign{Scenarios: []explore.Scenario{safeScenario}, Seeds: 30})[0]
 	assert.Equal(t, []explore.Count{{Name: "face 0", Times: 30}}, r.Reached)
 	// Biting counts the injections that had an effect.
 	assert.Equal(t, []explore.Fault{{Kind: "throw", Injected: 30, Biting: 30}}, r.Faults)
@@ -299,7 +299,7 @@ func TestBlockedRepetitionIsNoDivergence(t *testing.T) {
 }
 
 func TestBoundsAreChecked(t *testing.T) {
-	one := []explore.Scenario{safe}
+	one := []explore.Scenario{safeScenario}
 	for _, c := range []struct {
 		campaign explore.Campaign
 		want     string

@@ -46,8 +46,8 @@ func hasKey(a Answer, f File) bool {
 
 // raceModeChooser chooses the given settings.RaceMode, and takes the default at all other choices.
 type raceModeChooser struct {
-	mode     settings.RaceMode
-	wasAsked bool // a World has drawn its mode, and so was under the race detector
+	mode         settings.RaceMode
+	hasDrawnMode bool // a World has drawn its mode, and so was under the race detector
 }
 
 // Choose implements choice.Chooser.
@@ -55,6 +55,6 @@ func (r *raceModeChooser) Choose(c choice.Choice) int {
 	if c.Kind != choice.Config || !settings.DrawsRaceMode(c.Stream.Label()) {
 		return 0
 	}
-	r.wasAsked = true
+	r.hasDrawnMode = true
 	return int(r.mode)
 }

@@ -73,7 +73,7 @@ func (e Exhaustive) Explore(ctx context.Context) (Exhausted, error) {
 	}
 	t := &tree{reduce: e.Reduce}
 	done, err := e.search(ctx, t)
-	if err != nil || done.Found != nil || !t.wasAsked {
+	if err != nil || done.Found != nil || !t.hasDrawnMode {
 		return done, err
 	}
 	// The body has asked how to treat pools, so it runs under the race detector. Search again with the pools left

@@ -193,8 +193,8 @@ func TestBodyThatKeepsStateBetweenRunsIsDetected(t *testing.T) {
 func TestBoundsOfAnExhaustiveSearchAreChecked(t *testing.T) {
 	for want, e := range map[string]explore.Exhaustive{
 		"needs a Name and a Body":           {},
-		"Most is -1, must not be negative":  {Scenario: safe, Most: -1},
-		"For is -1ns, must not be negative": {Scenario: safe, For: -1},
+		"Most is -1, must not be negative":  {Scenario: safeScenario, Most: -1},
+		"For is -1ns, must not be negative": {Scenario: safeScenario, For: -1},
 	} {
 		_, err := e.Explore(context.Background())
 		assert.ErrorContains(t, err, want)

@@ -14,9 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// armed is a run of 40 steps that each make a choice among 20 answers. Step 10 arms the failure with one answer in
+// armedRun is a run of 40 steps that each make a choice among 20 answers. Step 10 arms the failure with one answer in
 // twenty, and step 30 then triggers it with half of the answers.
-func armed(chooser choice.Chooser, keep bool) explore.Outcome {
+func armedRun(chooser choice.Chooser, keep bool) explore.Outcome {
 	follower, _ := chooser.(choice.Follower)
 	recorder := trace.NewRecorder(0)
 	if keep {
@@ -44,11 +44,11 @@ func armed(chooser choice.Chooser, keep bool) explore.Outcome {
 	return o
 }
 
-// wentOff returns a failing run of armed, and its failure file.
-func wentOff(t *testing.T) (explore.File, explore.Outcome) {
+// armedFailure returns a failing run of armed, and its failure file.
+func armedFailure(t *testing.T) (explore.File, explore.Outcome) {
 	t.Helper()
 	choices := explore.Choices{"pick n1#0/gun 9": 1, "pick n1#0/gun 29": 10}
-	outcome := armed(choice.NewReplayer(choices, nil), true)
+	outcome := armedRun(choice.NewReplayer(choices, nil), true)
 	require.NotNil(t, outcome.Failure)
 	return explore.NewFile("armed", "random", 1, outcome, choices), outcome
 }
@@ -56,9 +56,9 @@ func wentOff(t *testing.T) (explore.File, explore.Outcome) {
 // A moment is a step that has decided the failure. Before and After count the failing runs among the continuations with
 // new seeds from before and from after that step.
 func TestMomentsFindsTheStepsWhereTheFailureRateJumps(t *testing.T) {
-	file, outcome := wentOff(t)
+	file, outcome := armedFailure(t)
 	moments := explore.Moments{Continuations: 200, Runs: 9000}.
-		Decided(context.Background(), armed, file, outcome)
+		Decided(context.Background(), armedRun, file, outcome)
 	require.Len(t, moments, 2)
 	first, second := moments[0], moments[1]
 	assert.Equal(t, uint64(10), first.Step)
@@ -72,37 +72,37 @@ func TestMomentsFindsTheStepsWhereTheFailureRateJumps(t *testing.T) {
 
 func TestAMomentHasSeveralStepsWhereTheSearchEndsEarly(t *testing.T) {
 	need.FineClock(t)
-	file, outcome := wentOff(t)
-	moments := explore.Moments{Runs: 40}.Decided(context.Background(), armed, file, outcome)
+	file, outcome := armedFailure(t)
+	moments := explore.Moments{Runs: 40}.Decided(context.Background(), armedRun, file, outcome)
 	require.Len(t, moments, 1)
 	// This moment spans 40 steps from the time Since. Of is the number of continuations tried on each side.
 	require.Equal(t, explore.Moment{
 		Step: 40, At: 40 * time.Second, Steps: 40, Since: time.Second, Before: moments[0].Before, After: 20, Of: 20,
 	}, moments[0])
-	require.Empty(t, explore.Moments{For: time.Nanosecond}.Decided(context.Background(), armed, file, outcome))
+	require.Empty(t, explore.Moments{For: time.Nanosecond}.Decided(context.Background(), armedRun, file, outcome))
 }
 
 func TestMomentsAreNotSearchedBeyondTheirBound(t *testing.T) {
-	file, outcome := wentOff(t)
-	assert.Empty(t, explore.Moments{Runs: 39}.Decided(context.Background(), armed, file, outcome))
+	file, outcome := armedFailure(t)
+	assert.Empty(t, explore.Moments{Runs: 39}.Decided(context.Background(), armedRun, file, outcome))
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	assert.Empty(t, explore.Moments{}.Decided(ctx, armed, file, outcome))
+	assert.Empty(t, explore.Moments{}.Decided(ctx, armedRun, file, outcome))
 	outcome.Trace = append(outcome.Trace, trace.Event{ID: 1, Step: 1})
-	assert.Empty(t, explore.Moments{}.Decided(context.Background(), armed, file, outcome), "a run with two Worlds")
+	assert.Empty(t, explore.Moments{}.Decided(context.Background(), armedRun, file, outcome), "a run with two Worlds")
 }
 
 func TestClosestPassingRunDivergesLast(t *testing.T) {
-	file, _ := wentOff(t)
-	shrunk, err := explore.Shrinking{Runs: 100}.Shrink(context.Background(), armed, file)
+	file, _ := armedFailure(t)
+	shrunk, err := explore.Shrinking{Runs: 100}.Shrink(context.Background(), armedRun, file)
 	require.NoError(t, err)
 	assert.Equal(t, file.Choices, shrunk.File.Choices)
-	closest, ok := shrunk.Closest(armed)
+	closest, ok := shrunk.Closest(armedRun)
 	require.True(t, ok)
 	assert.Equal(t, "pick n1#0/gun 29", closest.Without)
 	// Flips has, for each choice, the result of the run without that choice.
 	delete(shrunk.Flips, "pick n1#0/gun 29")
-	closest, ok = shrunk.Closest(armed)
+	closest, ok = shrunk.Closest(armedRun)
 	require.True(t, ok)
 	assert.Equal(t, "pick n1#0/gun 9", closest.Without)
 	assert.Equal(t, "armed", closest.Failing.Text)

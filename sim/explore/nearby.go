@@ -39,7 +39,7 @@ func (n Nearness) Replay(ctx context.Context, f File, body Body) (Answer, error)
 		return answer, nil
 	}
 	until := time.Now().Add(cmp.Or(n.For, defaultNearbyFor))
-	for next := range similarSchedules(f, answer.unfit) {
+	for next := range similarSchedules(f, answer.changedSettings) {
 		if answer.Verdict != Gone || answer.Tried >= n.Runs || ctx.Err() != nil || time.Now().After(until) {
 			break
 		}

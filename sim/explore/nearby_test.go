@@ -20,7 +20,7 @@ import (
 // removes choices.
 func earlier(more int) explore.Body {
 	return func(chooser choice.Chooser, keep bool) explore.Outcome {
-		return armed(renumbered{chooser, more}, keep)
+		return armedRun(renumbered{chooser, more}, keep)
 	}
 }
 
@@ -39,7 +39,7 @@ func (r renumbered) Choose(c choice.Choice) int {
 }
 
 func TestAFailureWithRenumberedChoicesIsFoundInASimilarSchedule(t *testing.T) {
-	file, _ := wentOff(t) // a failure file of armed
+	file, _ := armedFailure(t) // a failure file of armed
 	for _, by := range []int{1, -1, 2, -2} {
 		answer, err := explore.ReplayNearby(context.Background(), file, earlier(by), 50)
 		require.NoError(t, err)
@@ -52,11 +52,11 @@ func TestAFailureWithRenumberedChoicesIsFoundInASimilarSchedule(t *testing.T) {
 }
 
 func TestAPassingReplayTriesABoundedNumberOfSimilarSchedules(t *testing.T) {
-	file, _ := wentOff(t)
+	file, _ := armedFailure(t)
 	runs := 0
 	never := func(chooser choice.Chooser, keep bool) explore.Outcome {
 		runs++
-		o := armed(chooser, keep)
+		o := armedRun(chooser, keep)
 		o.Failure = nil
 		return o
 	}
@@ -74,7 +74,7 @@ func TestAPassingReplayTriesABoundedNumberOfSimilarSchedules(t *testing.T) {
 }
 
 func TestAFailureOfASimilarScheduleCountsOnlyIfItRepeats(t *testing.T) {
-	file, _ := wentOff(t)
+	file, _ := armedFailure(t)
 	fickle := func(_ choice.Chooser, keep bool) (o explore.Outcome) {
 		if !keep {
 			o.Failure = &explore.Failure{Key: file.Failure.Key}
@@ -88,8 +88,8 @@ func TestAFailureOfASimilarScheduleCountsOnlyIfItRepeats(t *testing.T) {
 }
 
 func TestAFailingReplayTriesNoSimilarSchedules(t *testing.T) {
-	file, _ := wentOff(t)
-	answer, err := explore.ReplayNearby(context.Background(), file, armed, 50)
+	file, _ := armedFailure(t)
+	answer, err := explore.ReplayNearby(context.Background(), file, armedRun, 50)
 	require.NoError(t, err)
 	assert.Equal(t, explore.Identical, answer.Verdict)
 	assert.Zero(t, answer.Tried)
@@ -98,7 +98,7 @@ func TestAFailingReplayTriesNoSimilarSchedules(t *testing.T) {
 
 func TestSearchNearALargeFailureIsBoundedInMemoryAndTime(t *testing.T) {
 	need.FineClock(t)
-	file, _ := wentOff(t)
+	file, _ := armedFailure(t)
 	file.Choices = explore.Choices{}
 	for stream := range 2000 {
 		for n := range 10 {

@@ -29,13 +29,13 @@ type Answer struct {
 	// Platform has a sentence for each way in which the CPU, the Go release or a server differs from the file's.
 	Platform []string
 
-	unfit []draw // the settings that the replay drew and that the file lacks, or has with other values
+	changedSettings []draw // the settings that the replay drew and that the file lacks, or has with other values
 }
 
 // Followed reports whether the replay has made all recorded choices, with the recorded settings and on the recorded
 // platform. If not, the verdict Gone does not show that the failure was fixed.
 func (a Answer) Followed() bool {
-	return len(a.NeverAsked)+len(a.OutOfRange)+len(a.unfit)+len(a.Platform) == 0
+	return len(a.NeverAsked)+len(a.OutOfRange)+len(a.changedSettings)+len(a.Platform) == 0
 }
 
 // Verdict says how a replay compares with the recorded run.
@@ -83,7 +83,7 @@ func replayOnce(f File, body Body, fallback choice.Chooser) (Answer, error) {
 	outcome.Failure = failureOrUnjudged(outcome)
 	answer := Answer{
 		Outcome: outcome, Asked: recorder.Asked(), Choices: recorder.Answers(),
-		NeverAsked: replayer.NeverAsked(), OutOfRange: replayer.OutOfRange(), unfit: draws.unfit(outcome.Config),
+		NeverAsked: replayer.NeverAsked(), OutOfRange: replayer.OutOfRange(), changedSettings: draws.unfit(outcome.Config),
 		Platform: platformChanges(f, outcome),
 	}
 	switch {

@@ -47,7 +47,7 @@ func TestAFailureIsGoneOnlyIfTheRunHasItsSettings(t *testing.T) {
 
 // The setting "guest model" is the version of the simulated machine on which guests run.
 func TestAFailureFromAnEarlierSimulatedMachineIsNotReportedAsGone(t *testing.T) {
-	file := recorded(t)
+	file := recordedFailure(t)
 	fixed := func(c choice.Chooser, keep bool) explore.Outcome {
 		// A toy is a test program that throws dice. With a fourth die, it no longer has the recorded failure.
 		outcome := toy{dice: 4, faces: 6}.body(c, keep)

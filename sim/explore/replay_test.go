@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// recorded returns a failure file of the scenario rare, in which a toy throws three dice with six faces, and fails if
-// all show the same non-zero face. The tests replay it with other toys, which stand for changed code.
-func recorded(t *testing.T) explore.File {
+// recordedFailure returns a failure file of the scenario rare, in which a toy throws three dice with six faces, and
+// fails if all show the same non-zero face. The tests replay it with other toys, which stand for changed code.
+func recordedFailure(t *testing.T) explore.File {
 	t.Helper()
 	return campaign(t, explore.Campaign{Scenarios: []explore.Scenario{rare}, Seeds: 5000})[0].Found[0].File
 }
@@ -24,7 +24,7 @@ func replay(t *testing.T, f explore.File, d toy) explore.Answer {
 }
 
 func TestReplayUnderTheSameCodeIsIdentical(t *testing.T) {
-	f := recorded(t)
+	f := recordedFailure(t)
 	answer := replay(t, f, toy{dice: 3, faces: 6})
 	assert.Equal(t, explore.Identical, answer.Verdict)
 	assert.Equal(t, f.Failure.Key, answer.Outcome.Failure.Key)
@@ -32,14 +32,14 @@ func TestReplayUnderTheSameCodeIsIdentical(t *testing.T) {
 }
 
 func TestReplayRecognizesTheSameFailureWithAnotherTrace(t *testing.T) {
-	f := recorded(t)
+	f := recordedFailure(t)
 	// The salt changes the trace without any recorded choice.
 	answer := replay(t, f, toy{dice: 3, faces: 6, salt: func() int { return 1 }})
 	assert.Equal(t, explore.SameFailure, answer.Verdict)
 }
 
 func TestReplayNamesChoicesThatWereNeverAsked(t *testing.T) {
-	f := recorded(t)
+	f := recordedFailure(t)
 	answer := replay(t, f, toy{dice: 2, faces: 6})
 	assert.Equal(t, explore.SameFailure, answer.Verdict)
 	assert.Equal(t, []string{"fault die2 0"}, answer.NeverAsked)
@@ -51,14 +51,14 @@ func TestReplayNamesChoicesThatWereNeverAsked(t *testing.T) {
 }
 
 func TestReplayReportsAFixedFailureAsGone(t *testing.T) {
-	f := recorded(t)
+	f := recordedFailure(t)
 	answer := replay(t, f, toy{dice: 4, faces: 6})
 	assert.Equal(t, explore.Gone, answer.Verdict)
 	assert.Nil(t, answer.Outcome.Failure)
 }
 
 func TestReplayNamesAnotherFailure(t *testing.T) {
-	f := recorded(t)
+	f := recordedFailure(t)
 	f.Failure.Key = "something else"
 	answer := replay(t, f, toy{dice: 3, faces: 6})
 	assert.Equal(t, explore.OtherFailure, answer.Verdict)
@@ -66,7 +66,7 @@ func TestReplayNamesAnotherFailure(t *testing.T) {
 }
 
 func TestReplayNamesChoicesWithTooFewAlternatives(t *testing.T) {
-	f := recorded(t)
+	f := recordedFailure(t)
 	answer := replay(t, f, toy{dice: 3, faces: 1})
 	assert.Equal(t, explore.Gone, answer.Verdict)
 	assert.Len(t, answer.OutOfRange, 3)

@@ -33,9 +33,9 @@ func (a Answer) Explain(f File) string {
 	}
 	writeKeys(&b, a.NeverAsked, f, "were never asked")
 	writeKeys(&b, a.OutOfRange, f, "now have fewer alternatives")
-	if len(a.unfit) > 0 {
+	if len(a.changedSettings) > 0 {
 		var names []string
-		for _, d := range a.unfit[:min(len(a.unfit), maxListed)] {
+		for _, d := range a.changedSettings[:min(len(a.changedSettings), maxListed)] {
 			names = append(names, d.setting)
 		}
 		fmt.Fprintf(&b, "\n  the file lacks these settings, or has other values: %q", names)

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// twice is a program with a bug that needs two rare orders of its tasks.
-func twice(w *sim.World) {
+// twoOrderBug is a program with a bug that needs two rare orders of its tasks.
+func twoOrderBug(w *sim.World) {
 	n := w.AddNode("n", nil)
 	seen := ""
 	for _, name := range []string{"a", "b", "c"} {
@@ -37,7 +37,7 @@ func twice(w *sim.World) {
 func findBug(t *testing.T, base uint64, seeds, parallel int) explore.Found {
 	t.Helper()
 	r := campaign(t, explore.Campaign{
-		Scenarios: []explore.Scenario{plainWorld("twice", twice)}, Base: base, Seeds: seeds, Parallel: parallel,
+		Scenarios: []explore.Scenario{plainWorld("twice", twoOrderBug)}, Base: base, Seeds: seeds, Parallel: parallel,
 	})[0]
 	require.Nil(t, r.Diverged) // two runs of one seed never differ
 	require.Len(t, r.Found, 1)
@@ -59,7 +59,7 @@ func TestAFailureFileReplaysWhateverItsStrategy(t *testing.T) {
 		require.NoError(t, err)
 		stored, err := explore.ReadFile(path)
 		require.NoError(t, err)
-		answer, err := explore.Replay(stored, plainWorld("twice", twice).Body)
+		answer, err := explore.Replay(stored, plainWorld("twice", twoOrderBug).Body)
 		require.NoError(t, err)
 		assert.Equal(t, explore.Identical, answer.Verdict, file.Strategy)
 		assert.Empty(t, answer.NeverAsked)
@@ -82,6 +82,6 @@ func TestOnlyRandomIsKnownByName(t *testing.T) {
 }
 
 func TestUnknownStrategyInARerunRequestIsAnError(t *testing.T) {
-	err := explore.RerunRequest{Strategy: "lucky"}.Serve(safe.Body)
+	err := explore.RerunRequest{Strategy: "lucky"}.Serve(safeScenario.Body)
 	assert.ErrorContains(t, err, `unknown strategy "lucky"`)
 }

@@ -56,5 +56,5 @@ func (d toy) body(chooser choice.Chooser, keep bool) explore.Outcome {
 // rare fails in 5 of 216 schedules.
 var rare = explore.Scenario{Name: "toys/dice", Body: toy{dice: 3, faces: 6}.body}
 
-// safe never fails.
-var safe = explore.Scenario{Name: "toys/safe", Body: toy{dice: 1, faces: 1}.body}
+// safeScenario never fails.
+var safeScenario = explore.Scenario{Name: "toys/safe", Body: toy{dice: 1, faces: 1}.body}

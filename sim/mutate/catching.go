@@ -44,7 +44,7 @@ func (r *runner) judgeByTest(ctx context.Context, result *Result, binary program
 	switch {
 	case failed, m.HangIsCaught && p.failed:
 		result.Verdict = Caught
-		return r.kept.addTest(m)
+		return r.savedResults.addTest(m)
 	case p.hung:
 		result.Verdict, result.Reason = Hung, fmt.Sprintf("%s did not end within %v", check, r.Timeout)
 	case p.failed:
@@ -82,14 +82,14 @@ type reportLine struct {
 // judgeByScenario measures the mutant with every strategy, except for results kept from an earlier run.
 func (r *runner) judgeByScenario(ctx context.Context, result *Result, binary program) error {
 	for _, strategy := range r.Strategies {
-		score, known := r.kept.score(result.Mutant, r.Config, strategy)
+		score, known := r.savedResults.score(result.Mutant, r.Config, strategy)
 		if !known {
 			var err error
 			score, err = r.measure(ctx, result, binary, strategy)
 			if err != nil || result.Verdict == Unsound {
 				return err
 			}
-			if err := r.kept.addScore(result.Mutant, r.Config, score); err != nil {
+			if err := r.savedResults.addScore(result.Mutant, r.Config, score); err != nil {
 				return err
 			}
 		}

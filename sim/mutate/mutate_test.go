@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// toy is the folder of the small module that the tests mutate.
-const toy = "testdata/toy"
+// toyModule is the folder of the small module that the tests mutate.
+const toyModule = "testdata/toy"
 
 func TestEachMutantGetsItsVerdict(t *testing.T) {
 	need.Compiler(t)
@@ -24,7 +24,7 @@ func TestEachMutantGetsItsVerdict(t *testing.T) {
 	require.NotEmpty(t, mutants)
 
 	// Each mutant is searched from each of Bases seeds.
-	config := Config{Root: toy, Package: "./bank", Bases: 5, Schedules: 200, Timeout: 3 * time.Second}
+	config := Config{Root: toyModule, Package: "./bank", Bases: 5, Schedules: 200, Timeout: 3 * time.Second}
 	results, err := Run(t.Context(), config, mutants)
 	require.NoError(t, err)
 
@@ -43,8 +43,8 @@ func TestEachMutantGetsItsVerdict(t *testing.T) {
 	}, verdicts)
 
 	caught := byID["caught"]
-	require.Greater(t, caught.first().Median(), 1, "%v", caught.first().KilledAt)
-	require.Equal(t, 5, caught.first().Caught())
+	require.Greater(t, caught.mainScore().Median(), 1, "%v", caught.mainScore().KilledAt)
+	require.Equal(t, 5, caught.mainScore().Caught())
 	require.Contains(t, byID["gone"].Reason, "mutant gone: bank/bank.go: the mutant does not apply: "+
 		"(*Account).Withdraw: the old text is there 0 times, want once")
 	require.Contains(t, byID["unbuilt"].Reason, "undefined: m")
@@ -65,7 +65,7 @@ func TestARunThatIsCancelledSaysWhy(t *testing.T) {
 	cancel(why)
 	mutants, err := Load("testdata/mutants")
 	require.NoError(t, err)
-	_, err = Run(ctx, Config{Root: toy, Package: "./bank"}, mutants[:1])
+	_, err = Run(ctx, Config{Root: toyModule, Package: "./bank"}, mutants[:1])
 	require.ErrorIs(t, err, why)
 }
 
@@ -86,13 +86,13 @@ func TestApplySaysWhyAMutantDoesNotFit(t *testing.T) {
 			e := whole
 			c.change(&e)
 			m := Mutant{ID: "m", Edits: []Edit{e}}
-			_, err := m.Apply(toy, t.TempDir())
+			_, err := m.Apply(toyModule, t.TempDir())
 			require.ErrorIs(t, err, ErrDoesNotApply)
 			require.ErrorContains(t, err, c.want)
 		})
 	}
 	m := Mutant{ID: "m", Edits: []Edit{whole, whole}}
-	_, err := m.Apply(toy, t.TempDir())
+	_, err := m.Apply(toyModule, t.TempDir())
 	require.ErrorContains(t, err, "two edits overlap")
 }
 
@@ -111,7 +111,7 @@ func TestTheCodeToReplaceIsMatchedAsTokensNotAsText(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e.File = "bank/bank.go"
 			dir := t.TempDir()
-			_, err := Mutant{ID: "m", Edits: []Edit{e}}.Apply(toy, dir)
+			_, err := Mutant{ID: "m", Edits: []Edit{e}}.Apply(toyModule, dir)
 			require.NoError(t, err)
 			changed, err := os.ReadFile(filepath.Join(dir, "_0-bank.go"))
 			require.NoError(t, err)

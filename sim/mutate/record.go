@@ -32,7 +32,7 @@ type Recorded struct {
 func NewRecord(results []Result) Record {
 	record := Record{}
 	for _, r := range results {
-		s := r.first()
+		s := r.mainScore()
 		first := slices.Clone(s.KilledAt[:min(QuickBases, len(s.KilledAt))])
 		record[r.Mutant.ID] = Recorded{Median: s.Median(), First: first}
 	}
@@ -174,7 +174,7 @@ func (record Record) needsMoreSeeds(r Result) bool {
 		return false // there is only a verdict, which more base seeds do not change
 	}
 	before := record[r.Mutant.ID]
-	unchanged := slices.Equal(before.First, r.first().KilledAt)
+	unchanged := slices.Equal(before.First, r.mainScore().KilledAt)
 	return !r.Good() || !unchanged && before.slower(r)
 }
 
@@ -184,7 +184,7 @@ func (record Record) compare(r *Result) {
 	if r.Good() && before.slower(*r) {
 		r.Verdict = Slower
 		r.Reason = fmt.Sprintf("the median over %d base seeds is %s, more than %d times the recorded %s",
-			len(r.first().KilledAt), schedulesText(r.first().Median(), r.first().Schedules),
+			len(r.mainScore().KilledAt), schedulesText(r.mainScore().Median(), r.mainScore().Schedules),
 			slowerFactor, thousands(before.Median))
 	}
 }
@@ -192,6 +192,6 @@ func (record Record) compare(r *Result) {
 // slower reports whether the result's median is much larger than the recorded one. It returns false if no
 // median was recorded.
 func (before Recorded) slower(r Result) bool {
-	median := r.first().Median()
+	median := r.mainScore().Median()
 	return before.Median > 0 && (median == 0 || median > slowerFactor*before.Median)
 }

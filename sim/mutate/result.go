@@ -44,8 +44,8 @@ type Result struct {
 // Good reports whether the suite may pass with this result.
 func (r Result) Good() bool { return r.Verdict == Caught || r.Verdict == Blunt }
 
-// first returns the score that determines the verdict; it is empty for a mutant that a test must catch.
-func (r Result) first() Score {
+// mainScore returns the score that determines the verdict; it is empty for a mutant that a test must catch.
+func (r Result) mainScore() Score {
 	if len(r.Scores) == 0 {
 		return Score{}
 	}
@@ -91,8 +91,8 @@ func WriteScoreboard(w io.Writer, results []Result) error {
 	fmt.Fprintf(table, "MUTANT\tVERDICT\t%sSEEDS\tCAUGHT BY\tWHAT\n", cells(names, strings.ToUpper))
 	for _, r := range results {
 		seeds := "-"
-		if of := len(r.first().KilledAt); of > 0 {
-			seeds = fmt.Sprintf("%d of %d", r.first().Caught(), of)
+		if of := len(r.mainScore().KilledAt); of > 0 {
+			seeds = fmt.Sprintf("%d of %d", r.mainScore().Caught(), of)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s%s\t%s\t%s\n", r.Mutant.ID, r.Verdict,
 			cells(names, r.cell), seeds, r.Mutant.caughtBy(), r.Mutant.What)
@@ -125,7 +125,7 @@ const minForBlunt = 5
 // decide derives the verdict from the results on the base seeds. A mutant is caught if that happened on 19 of
 // 20 seeds, or on all if there are fewer.
 func (r *Result) decide() {
-	score := r.first()
+	score := r.mainScore()
 	others, frequentKey := 0, ""
 	for _, key := range slices.Sorted(maps.Keys(score.Others)) {
 		others += score.Others[key]

@@ -129,7 +129,7 @@ func Run(ctx context.Context, config Config, mutants []Mutant) ([]Result, error)
 		return nil, fmt.Errorf("mutate: %w", err)
 	}
 	r := &runner{
-		Config: config, dir: dir, kept: kept, untouched: map[target]string{}, sound: map[string]int{},
+		Config: config, dir: dir, savedResults: kept, untouched: map[target]string{}, sound: map[string]int{},
 	}
 	return r.judgeAll(ctx, mutants)
 }
@@ -171,10 +171,10 @@ func (r *runner) report(result Result) {
 // A runner holds the state that the mutants of one program share.
 type runner struct {
 	Config
-	dir         string            // the temporary folder for binaries
-	kept        *kept             // the results from the file Config.Resume
-	groups      map[target]*group // the mutants that share each test binary
-	reportMutex sync.Mutex        // held while Each is called
+	dir          string            // the temporary folder for binaries
+	savedResults *kept             // the results from the file Config.Resume
+	groups       map[target]*group // the mutants that share each test binary
+	reportMutex  sync.Mutex        // held while Each is called
 
 	buildMutex sync.Mutex        // held while the untouched program is built
 	untouched  map[target]string // test binaries of the untouched program
@@ -200,14 +200,14 @@ func (r *runner) markSound(check string, schedules int) {
 // judge applies, builds, vets and runs one mutant, unless all its results are known.
 func (r *runner) judge(ctx context.Context, m Mutant) (Result, error) {
 	result := Result{Mutant: m}
-	if r.kept.hasAll(m, r.Config) {
+	if r.savedResults.hasAll(m, r.Config) {
 		if m.Scenario == "" {
 			result.Verdict = Caught
 			return result, nil
 		}
 		return result, r.judgeByScenario(ctx, &result, program{})
 	}
-	if binary, found, err := r.shared(ctx, m); err != nil {
+	if binary, found, err := r.sharedBinary(ctx, m); err != nil {
 		return result, err
 	} else if found {
 		return result, r.judgeWith(ctx, &result, binary)

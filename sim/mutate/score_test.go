@@ -103,7 +103,7 @@ func TestEachStrategyHasAScoreAndTheFirstGivesTheVerdict(t *testing.T) {
 	mutants := mutantsNamed(t, "caught")
 	// Bases is the number of searches for each mutant, each from its own base seed.
 	config := Config{
-		Root: toy, Package: "./bank", Bases: 6, Schedules: 200, Strategies: []string{"random", "pct"},
+		Root: toyModule, Package: "./bank", Bases: 6, Schedules: 200, Strategies: []string{"random", "pct"},
 	}
 	results, err := Run(t.Context(), config, mutants)
 	require.NoError(t, err)
@@ -116,7 +116,7 @@ func TestEachStrategyHasAScoreAndTheFirstGivesTheVerdict(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, Survived, results[0].Verdict)
 
-	_, err = Run(t.Context(), Config{Root: toy, Strategies: []string{"pos", "pct", "pos"}}, nil)
+	_, err = Run(t.Context(), Config{Root: toyModule, Strategies: []string{"pos", "pct", "pos"}}, nil)
 	require.ErrorContains(t, err, `has "pos" twice`)
 }
 
@@ -138,7 +138,7 @@ func TestResultsInTheResumeFileAreNotMeasuredAgain(t *testing.T) {
 	need.Compiler(t)
 	kept := filepath.Join(t.TempDir(), "kept.jsonl")
 	config := Config{
-		Root: toy, Package: "./bank", Bases: 2, Schedules: 200, Strategies: []string{"random"}, Resume: kept,
+		Root: toyModule, Package: "./bank", Bases: 2, Schedules: 200, Strategies: []string{"random"}, Resume: kept,
 	}
 	mutants := mutantsNamed(t, "caught", "tested")
 	first, err := Run(t.Context(), config, mutants)
@@ -156,7 +156,7 @@ func TestResultsInTheResumeFileAreNotMeasuredAgain(t *testing.T) {
 	require.NoError(t, err)
 	for i := range first {
 		require.Equal(t, first[i].Verdict, again[i].Verdict)
-		require.Equal(t, first[i].first().KilledAt, again[i].first().KilledAt)
+		require.Equal(t, first[i].mainScore().KilledAt, again[i].mainScore().KilledAt)
 	}
 
 	// A change of any setting or of the mutant requires a new measurement.
@@ -177,7 +177,7 @@ func TestResultsInTheResumeFileAreNotMeasuredAgain(t *testing.T) {
 	require.NoError(t, os.WriteFile(kept, []byte("junk\n"), 0o600))
 	_, err = Run(t.Context(), config, mutants)
 	require.ErrorContains(t, err, "what is kept in "+kept)
-	_, err = Run(t.Context(), Config{Root: toy, Resume: kept, Shrink: time.Second}, nil)
+	_, err = Run(t.Context(), Config{Root: toyModule, Resume: kept, Shrink: time.Second}, nil)
 	require.ErrorContains(t, err, "exclude each other")
 }
 
@@ -187,7 +187,7 @@ func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	enough := errors.New("enough")
 	config := Config{
-		Root: toy, Package: "./bank", Bases: 2, Schedules: 200, Resume: kept, Parallel: 1,
+		Root: toyModule, Package: "./bank", Bases: 2, Schedules: 200, Resume: kept, Parallel: 1,
 		Each: func(Result) { cancel(enough) },
 	}
 	_, err := Run(ctx, config, mutantsNamed(t, "tested", "caught"))
@@ -199,11 +199,11 @@ func TestAnInterruptedRunLosesWhatItWasMeasuring(t *testing.T) {
 
 func TestAMutantThatDoesBadlyOnFewBaseSeedsIsMeasuredOnMore(t *testing.T) {
 	need.Compiler(t)
-	config := Config{Root: toy, Package: "./bank", Bases: 8, Schedules: 200}
+	config := Config{Root: toyModule, Package: "./bank", Bases: 8, Schedules: 200}
 	mutants := mutantsNamed(t, "caught", "survives", "tested")
 	full, err := Run(t.Context(), config, mutants)
 	require.NoError(t, err)
-	median := full[0].first().Median()
+	median := full[0].mainScore().Median()
 	require.Greater(t, median, slowerFactor, "the median must be high enough to count as slower than 1")
 	config.Bases = QuickBases
 	quick, err := Run(t.Context(), config, mutants[:1])
@@ -217,7 +217,7 @@ func TestAMutantThatDoesBadlyOnFewBaseSeedsIsMeasuredOnMore(t *testing.T) {
 		"as it was":                 {NewRecord(full)["caught"], false, Caught},
 		"other schedules, as soon":  {Recorded{Median: median, First: []int{2, 2, 2}}, false, Caught},
 		"much slower":               {Recorded{Median: 1, First: []int{1, 1, 1}}, true, Slower},
-		"the same three, by chance": {Recorded{Median: 1, First: full[0].first().KilledAt[:3]}, false, Slower},
+		"the same three, by chance": {Recorded{Median: 1, First: full[0].mainScore().KilledAt[:3]}, false, Slower},
 		"not measured":              {Recorded{}, false, Caught},
 	} {
 		record := Record{"caught": c.before}

@@ -35,8 +35,8 @@ func WriteScore(w io.Writer, results []Result, command string) error {
 // compareHardestFirst compares by the results of the strategy that determines the verdict, largest first.
 func compareHardestFirst(a, b Result) int {
 	return cmp.Or(
-		compareSchedules(b.first().Median(), a.first().Median()),
-		compareSchedules(b.first().Percentile95(), a.first().Percentile95()),
+		compareSchedules(b.mainScore().Median(), a.mainScore().Median()),
+		compareSchedules(b.mainScore().Percentile95(), a.mainScore().Percentile95()),
 		cmp.Compare(a.Mutant.ID, b.Mutant.ID),
 	)
 }
@@ -46,8 +46,8 @@ func writeIntroduction(b *strings.Builder, measured []Result, command string) {
 	// has found the mutant.
 	bases, bound, firstStrategy := 0, 0, ""
 	for _, r := range measured {
-		bases, bound = max(bases, len(r.first().KilledAt)), max(bound, r.first().Schedules)
-		firstStrategy = cmp.Or(firstStrategy, r.first().name())
+		bases, bound = max(bases, len(r.mainScore().KilledAt)), max(bound, r.mainScore().Schedules)
+		firstStrategy = cmp.Or(firstStrategy, r.mainScore().name())
 	}
 	fmt.Fprintf(b, `# How soon mutants are found
 
@@ -87,7 +87,7 @@ func writeMeasured(b *strings.Builder, measured []Result) {
 			cells = append(cells, r.cell(name))
 		}
 		fmt.Fprintf(b, "| %s | %s | %s%s | %s |\n",
-			r.Mutant.ID, r.Verdict, columns(cells), firstText(r.first()), escape(r.Mutant.caughtBy()))
+			r.Mutant.ID, r.Verdict, columns(cells), firstText(r.mainScore()), escape(r.Mutant.caughtBy()))
 	}
 }
 

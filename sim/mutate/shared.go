@@ -44,7 +44,7 @@ type group struct {
 func (r *runner) groupByPackage(mutants []Mutant) map[target]*group {
 	groups := map[target]*group{}
 	for _, m := range mutants {
-		if r.kept.hasAll(m, r.Config) { // All its results are known already.
+		if r.savedResults.hasAll(m, r.Config) { // All its results are known already.
 			continue
 		}
 		name := r.targetOf(m)
@@ -61,8 +61,9 @@ func (r *runner) groupByPackage(mutants []Mutant) map[target]*group {
 	return groups
 }
 
-// shared returns the binary that a mutant shares with others, if there is one. The first call for a package builds it.
-func (r *runner) shared(ctx context.Context, m Mutant) (p program, found bool, err error) {
+// sharedBinary returns the binary that a mutant shares with others, if there is one. The first call for a package
+// builds it.
+func (r *runner) sharedBinary(ctx context.Context, m Mutant) (p program, found bool, err error) {
 	g := r.groups[r.targetOf(m)]
 	if g == nil {
 		return p, false, nil

@@ -74,7 +74,7 @@ func TestEveryEndOfARunIsCounted(t *testing.T) {
 			work := program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute}
 			found, total, _, err := c.searchFor(t.Context(), work)
 			require.NoError(t, err)
-			want := account.OfAside(way.aside, 1)
+			want := account.OfSetAside(way.aside, 1)
 			if way.aside == "" {
 				want = account.Account{Started: 1, Failed: 1}
 			}
@@ -90,7 +90,7 @@ func TestACheckWithAnInconclusiveRunDoesNotPass(t *testing.T) {
 	t.Run("check", func(t *testing.T) {
 		inner = t
 		var done progress
-		done.runs = account.OfAside(account.TimedOut, 1).Plus(account.Account{Started: 9, Passed: 9})
+		done.runs = account.OfSetAside(account.TimedOut, 1).Plus(account.Account{Started: 9, Passed: 9})
 		(&checker{t: t}).conclude(done)
 		require.False(t, inner.Skipped(), "the rest of the test runs")
 	})
@@ -104,7 +104,7 @@ func TestAnErrorOfAnOperationFailsTheCheck(t *testing.T) {
 	if _, assigned := program.AssignedWork(); assigned {
 		_, _, _ = c.search(t.Context()) // search ends the test.
 	}
-	_, err := c.start(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
+	_, err := c.runInChild(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
 	require.ErrorContains(t, err, "two holders")
 }
 
@@ -129,7 +129,7 @@ func TestWhatARunDoesNotCompareIsNamed(t *testing.T) {
 			if _, assigned := program.AssignedWork(); assigned {
 				_, _, _ = c.search(t.Context()) // search ends the test.
 			}
-			p, err := c.start(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
+			p, err := c.runInChild(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
 			require.NoError(t, err)
 			require.Regexp(t, way.want, p.String())
 		})

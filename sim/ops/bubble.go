@@ -34,7 +34,7 @@ const (
 // inBubble runs f with virtual time, in a testing/synctest bubble. It returns how the bubble ended, and the number of
 // goroutines that f has left behind.
 func (c *checker) inBubble(f func()) (end bubbleEnd, left int) {
-	if c.seeded || c.realTime {
+	if c.underScheduler || c.realTime {
 		return c.inPlace(f)
 	}
 	const own = 3 // goroutines that synctest.Test needs for f
@@ -57,7 +57,7 @@ func (c *checker) inBubble(f func()) (end bubbleEnd, left int) {
 		clean = true
 	}()
 	clean, end := awaitBubble(done)
-	c.spoiled = c.spoiled || end != ended
+	c.processUnusable = c.processUnusable || end != ended
 	if clean || end != ended {
 		return end, 0
 	}

@@ -19,7 +19,7 @@ type stepBudget struct {
 
 // newBudget returns a budget that begins now.
 func (c *checker) newBudget() stepBudget {
-	if !c.seeded {
+	if !c.underScheduler {
 		return stepBudget{}
 	}
 	if c.isGenerated() {
@@ -31,7 +31,7 @@ func (c *checker) newBudget() stepBudget {
 // allowsRun reports whether the step budget allows another run. Once it is spent, the process runs no more programs.
 func (c *checker) allowsRun() bool {
 	if c.budget.until > 0 && records.Steps() > c.budget.until {
-		c.budget.spent, c.spoiled = true, true
+		c.budget.spent, c.processUnusable = true, true
 	}
 	return !c.budget.spent
 }
@@ -53,7 +53,7 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 	case kind == program.Hang, kind == program.Panics, kind != "" && !c.budget.spent:
 		c.runs.Failed++
 		if kind == program.Hang || kind == program.Leak {
-			s.sendStuck()
+			s.sendStuckStacks()
 		}
 		return kind
 	case kind != "":
@@ -61,7 +61,7 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 		records.Unconfirmed.Send(c.t.Name(), "")
 	case o.end == endless:
 		c.runs.SetAside(account.TimedOut, 1)
-	case isOurs, c.budget.spent, o.end == undecided, s.repeatedWaits(o), c.realTime && o.has(running), !o.has(returned):
+	case isOurs, c.budget.spent, o.end == undecided, s.repeatedCallBlocks(o), c.realTime && o.has(running), !o.has(returned):
 		c.runs.SetAside(account.Inconclusive, 1)
 	default:
 		c.runs.Passed++

@@ -15,7 +15,7 @@ func TestAPanicCountsInARunThatHasNotEnded(t *testing.T) {
 	require.NoError(t, c.validate("", 0))
 	p, err := program.Parse("Add;Add")
 	require.NoError(t, err)
-	s, ok := c.specify(p) // s has the results of the sequential orders of p
+	s, ok := c.specificationOf(p) // s has the results of the sequential orders of p
 	require.True(t, ok)
 	o := outcome{end: undecided, results: []result{{State: panicked}, {State: running}}}
 	require.Equal(t, program.Panics, s.judgeAndCount(o))

@@ -21,12 +21,12 @@ type Operation struct {
 	name     string // for reports
 	key      string // for the text of programs
 
-	once    bool // at most one call in a program
-	first   bool // called before the goroutines start
-	last    bool // no call of the same goroutine follows
-	end     bool // called after the goroutines have returned
-	always  bool // if no Last operation is called, this one ends the program
-	returns bool // a call that never returns is always a finding
+	once        bool // at most one call in a program
+	first       bool // called before the goroutines start
+	last        bool // no call of the same goroutine follows
+	afterAll    bool // called after the goroutines have returned
+	defaultLast bool // if no Last operation is called, this one ends the program
+	returns     bool // a call that never returns is always a finding
 }
 
 // Setting is a setting of a Check.
@@ -59,12 +59,12 @@ func Last(operation any) Operation {
 // the goroutines of a value poll until it is closed: under `windtunnel test`, they would slow down all later runs of
 // their process.
 func Finally(operation any) Operation {
-	return with(Last(operation), func(o *Operation) { o.always = true })
+	return with(Last(operation), func(o *Operation) { o.defaultLast = true })
 }
 
 // End is an operation that is called at most once, when all goroutines have returned.
 func End(operation any) Operation {
-	return with(operation, func(o *Operation) { o.once, o.last, o.end = true, true, true })
+	return with(operation, func(o *Operation) { o.once, o.last, o.afterAll = true, true, true })
 }
 
 // Returns is an operation that must always return, even if it also blocks in some sequential order.
@@ -93,41 +93,41 @@ func Arg[T any](value func(choice int) T) Setting {
 func Patience(d time.Duration) Setting { return func(c *checker) { c.patience = d } }
 
 // AnyResult accepts every result. Panics, hangs and leaks are still findings.
-func AnyResult() Setting { return func(c *checker) { c.anyResult = true } }
+func AnyResult() Setting { return func(c *checker) { c.acceptsAnyResult = true } }
 
 // MayLeak accepts goroutines that are left after a Last operation.
 func MayLeak() Setting { return func(c *checker) { c.mayLeak = true } }
 
 // checker is one call of Check.
 type checker struct {
-	t          *testing.T
-	construct  reflect.Value
-	subject    reflect.Type // the type under test
-	operations []Operation
-	values     map[reflect.Type]func(choice int) reflect.Value // the functions passed to Arg, by type
-	pairs      [][2]string                                     // the pairs of operations passed to Beside
-	patience   time.Duration
-	anyResult  bool
-	mayLeak    bool
-	reduction  reduction // bounds the time for shrinking a finding
+	t                *testing.T
+	construct        reflect.Value
+	subject          reflect.Type // the type under test
+	operations       []Operation
+	values           map[reflect.Type]func(choice int) reflect.Value // the functions passed to Arg, by type
+	pairs            [][2]string                                     // the pairs of operations passed to Beside
+	patience         time.Duration
+	acceptsAnyResult bool
+	mayLeak          bool
+	reduction        reduction // bounds the time for shrinking a finding
 	// misuse has the calls of a program that panic when they are made one after the other.
 	misuse string
-	// refused reports that the function that makes a value has ended the test instead, by t.Fatal.
-	refused bool
-	// spoiled reports that this process must run no more programs, for example because abandoned goroutines may hold
-	// locks that all values of the type share.
-	spoiled bool
-	seeded  bool // the process runs under the seeded scheduler of `windtunnel test`
-	budget  stepBudget
-	survey  *survey         // nil unless windtunnel has generated the test
-	runs    account.Account // the runs of the latest call of checker.play
+	// constructorFailed reports that the function that makes a value has ended the test instead, by t.Fatal.
+	constructorFailed bool
+	// processUnusable reports that this process must run no more programs, for example because abandoned goroutines may
+	// hold locks that all values of the type share.
+	processUnusable bool
+	underScheduler  bool // the process runs under the seeded scheduler of `windtunnel test`
+	budget          stepBudget
+	survey          *survey         // nil unless windtunnel has generated the test
+	runs            account.Account // the runs of the latest call of checker.runPrograms
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 
-	reducing    bool     // the current programs are attempts to shrink a finding
-	rareControl bool     // this is a control run for a wrong result; see program.Work.IsRareControl
-	rare        []string // the keys of the operations whose results have differed between equal sequential runs
-	called      calledOperations
+	isShrinking    bool     // the current programs are attempts to shrink a finding
+	rareControl    bool     // this is a control run for a wrong result; see program.Work.IsRareControl
+	rareOperations []string // the keys of the operations whose results have differed between equal sequential runs
+	called         calledOperations
 
 	file      string // the source file that calls Check
 	line      int
@@ -172,7 +172,7 @@ func (c *checker) conclude(done progress) {
 	// Objection says why the runs do not prove a success; its argument says that no failure was accepted. An
 	// inconclusive run may be due to a busy machine, so skip the test instead of failing it. The skip is in a cleanup,
 	// so that the rest of the test still runs.
-	if !c.seeded && done.runs.Objection(false) != "" {
+	if !c.underScheduler && done.runs.Objection(false) != "" {
 		t.Cleanup(func() { t.Skipf("ops.Check: %s; use `windtunnel test`", done.runs.Conclusion(false)) })
 		if !testing.Verbose() { // Package testing would not print the skip.
 			fmt.Fprintf(os.Stderr, "ops.Check skips %s: %s\n", t.Name(), done.runs.Conclusion(false))
@@ -187,9 +187,9 @@ func (c *checker) failure(found *program.Finding, done progress, err error) stri
 		return fmt.Sprintf("ops.Check: %v", err)
 	case found != nil:
 		return fmt.Sprintf("%s\n%s\n", found.Kind, found.Details())
-	case done.Runs == 0 && !c.seeded: // windtunnel test only wants to know here which tests call Check
+	case done.Runs == 0 && !c.underScheduler: // windtunnel test only wants to know here which tests call Check
 		return fmt.Sprintf("ops.Check: %v", done)
-	case done.runs.IsVacuous() && !c.seeded:
+	case done.runs.IsVacuous() && !c.underScheduler:
 		return fmt.Sprintf("ops.Check: %s: %v", done.runs.Conclusion(false), done)
 	}
 	return ""

@@ -38,9 +38,9 @@ func TestChildProcessThatRunsProgramsEndsAsFailed(t *testing.T) {
 // maxSearches is how often a search is repeated: on a busy machine, a single search runs few programs.
 const maxSearches = 30
 
-// find returns what Check would report. The bugs in these tests show whenever calls overlap, so each simpler program
+// findBug returns what Check would report. The bugs in these tests show whenever calls overlap, so each simpler program
 // needs only its first runs. The total time is generous, so that shrinking completes even on a busy machine.
-func find(t *testing.T, construct any, operations ...any) (program.Finding, string) {
+func findBug(t *testing.T, construct any, operations ...any) (program.Finding, string) {
 	t.Helper()
 	c := newChecker(t, construct, operations)
 	c.reduction = reduction{total: 5 * time.Minute, minTry: 1, maxTry: 1}
@@ -57,7 +57,7 @@ func find(t *testing.T, construct any, operations ...any) (program.Finding, stri
 }
 
 func TestLostUpdateIsFound(t *testing.T) {
-	found, text := find(t, func() *lostUpdate { return &lostUpdate{} }, (*lostUpdate).Add)
+	found, text := findBug(t, func() *lostUpdate { return &lostUpdate{} }, (*lostUpdate).Add)
 	require.Equal(t, program.WrongResult, found.Kind)
 	require.Equal(t, "Add;Add", found.Program)
 	require.Equal(t, `the results are those of no sequential order
@@ -69,21 +69,21 @@ repeat it: go test -run '^TestLostUpdateIsFound$/Add;Add'
 }
 
 func TestDoubleCloseIsFound(t *testing.T) {
-	found, text := find(t, func() *doubleClose { return &doubleClose{done: make(chan struct{})} }, (*doubleClose).Close)
+	found, text := findBug(t, func() *doubleClose { return &doubleClose{done: make(chan struct{})} }, (*doubleClose).Close)
 	require.Equal(t, program.Panics, found.Kind)
 	require.Contains(t, text, "Close() panics: close of closed channel\n")
 	requireShort(t, found.Program, "Close", "Close")
 }
 
 func TestDeadlockIsFound(t *testing.T) {
-	found, text := find(t, func() *lockOrder { return &lockOrder{} }, (*lockOrder).AtoB, (*lockOrder).BtoA)
+	found, text := findBug(t, func() *lockOrder { return &lockOrder{} }, (*lockOrder).AtoB, (*lockOrder).BtoA)
 	require.Equal(t, program.Hang, found.Kind)
 	require.Contains(t, text, "AtoB() never returns\n")
 	require.Contains(t, text, "BtoA() never returns\n")
 }
 
 func TestCrashOfAnotherGoroutineIsFound(t *testing.T) {
-	found, text := find(t, func() *sendAfterClose { return &sendAfterClose{out: make(chan int, 9)} },
+	found, text := findBug(t, func() *sendAfterClose { return &sendAfterClose{out: make(chan int, 9)} },
 		(*sendAfterClose).Put, (*sendAfterClose).Close)
 	require.Equal(t, program.Crash, found.Kind)
 	require.Contains(t, text, "panic: send on closed channel\n")
@@ -110,7 +110,7 @@ func requireShort(t *testing.T, program string, calls ...string) {
 }
 
 func TestLeakIsFound(t *testing.T) {
-	found, text := find(t, func() *leakOnTimeout { return &leakOnTimeout{} },
+	found, text := findBug(t, func() *leakOnTimeout { return &leakOnTimeout{} },
 		(*leakOnTimeout).Do, Last((*leakOnTimeout).Close))
 	require.Equal(t, program.Leak, found.Kind)
 	require.Contains(t, text, " more goroutines are left than after any sequential order\n")
@@ -185,12 +185,12 @@ func TestABlockedCallMayBeOvertakenByLaterCalls(t *testing.T) {
 	// "before:" precede the goroutines, and the calls in "after:" follow them.
 	p, err := program.Parse("before:Get;Put,Get")
 	require.NoError(t, err)
-	_, ok := c.specify(p)
+	_, ok := c.specificationOf(p)
 	require.False(t, ok, "the second Get may return, and the first one wait for ever")
 
 	p, err = program.Parse("Get;Get;Put,Put")
 	require.NoError(t, err)
-	s, ok := c.specify(p)
+	s, ok := c.specificationOf(p)
 	require.True(t, ok)
 	possible := []result{{returned, "0"}, {returned, "1"}, {State: returned}, {State: returned}}
 	require.Empty(t, s.judge(outcome{results: possible, times: make([][2]int64, 4)}))
@@ -203,7 +203,7 @@ func TestACallThatPanicsWithALockIsOneFinding(t *testing.T) {
 	require.NoError(t, c.validate("", 0))
 	p, err := program.Parse("Add;Add;Add")
 	require.NoError(t, err)
-	s, ok := c.specify(p)
+	s, ok := c.specificationOf(p)
 	require.True(t, ok)
 	results := []result{{returned, "1"}, {panicked, "close of closed channel"}, {State: running}}
 	require.Equal(t, program.Panics, s.judge(outcome{results: results, times: make([][2]int64, 3)}))
@@ -222,9 +222,9 @@ func TestStatesAreComparedOnlyAfterAPossibleOrder(t *testing.T) {
 		}
 		return all
 	}
-	// The specification has the outcomes of two sequential orders. anyOrder says that results depend on more than the
-	// order of the calls.
-	s := &specification{c: c, p: p, orders: p.Orders(), anyOrder: true, extended: true, runs: []sequentialRun{
+	// The specification has the outcomes of two sequential orders. orderInsufficient says that results depend on more
+	// than the order of the calls.
+	s := &specification{c: c, p: p, orders: p.Orders(), orderInsufficient: true, triedMoreRuns: true, runs: []sequentialRun{
 		{outcome{results: results("1", "new", "new")}, []int{0, 1}},
 		{outcome{results: results("1", "old", "new")}, []int{1, 0}},
 	}}
@@ -267,7 +267,7 @@ func (p *pooled) Close() {
 func TestTypesWithEarlierGoroutinesRunInRealTime(t *testing.T) {
 	need.Long(t)
 	serving.Do(func() { go serve() })
-	found, _ := find(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
+	found, _ := findBug(t, func() *pooled { return &pooled{} }, (*pooled).Request, (*pooled).Close)
 	require.Equal(t, program.Panics, found.Kind, found.Text)
 
 	c := newChecker(t, func() *pooled { return &pooled{} }, []any{(*pooled).Request})
@@ -316,7 +316,7 @@ func (b *bucket) Take() {
 func TestResultsWhileACallTakesTimeAreNotCompared(t *testing.T) {
 	c := newChecker(t, func() *bucket { return &bucket{start: time.Now()} }, []any{(*bucket).Wait, (*bucket).Available})
 	require.NoError(t, c.validate("", 0))
-	found, done := c.play(program.Work{Programs: []string{"Wait;Available"}, Runs: 100})
+	found, done := c.runPrograms(program.Work{Programs: []string{"Wait;Available"}, Runs: 100})
 	require.Nil(t, found)
 	require.Equal(t, 100, done.Runs)
 }
@@ -356,7 +356,7 @@ func TestStatesThatDependOnTimeAreNotCompared(t *testing.T) {
 		"8@Touch;after:Expired":   sessions,
 	} {
 		require.NoError(t, c.validate("", 0))
-		found, done := c.play(program.Work{Programs: []string{text}, Runs: 5})
+		found, done := c.runPrograms(program.Work{Programs: []string{text}, Runs: 5})
 		require.Nil(t, found, text)
 		require.Equal(t, 5, done.Runs, text)
 	}
@@ -389,7 +389,7 @@ func TestProgramsHaveConcurrentRunsHoweverShortTheirTimeIs(t *testing.T) {
 	c := newChecker(t, func() *lostUpdate { return &lostUpdate{} }, []any{(*lostUpdate).Add})
 	require.NoError(t, c.validate("", 0))
 	// Each is the time for one program, here 1 ns.
-	found, _ := c.play(program.Work{Programs: []string{"Add;Add"}, Each: 1})
+	found, _ := c.runPrograms(program.Work{Programs: []string{"Add;Add"}, Each: 1})
 	require.NotNil(t, found)
 }
 
@@ -398,10 +398,10 @@ func TestCallsThatAlwaysPanicAreNamed(t *testing.T) {
 	c := newChecker(t, func() *correct { return nil }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
 	// minMisused programs must all panic before the test is reported as misusing the type.
-	_, done := c.play(program.Work{Count: minMisused})
+	_, done := c.runPrograms(program.Work{Count: minMisused})
 	require.Zero(t, done.Runs)
 	require.Contains(t, done.Misuse, " panics: runtime error: invalid memory address")
-	_, done = c.play(program.Work{Count: 1})
+	_, done = c.runPrograms(program.Work{Count: 1})
 	require.Empty(t, done.Misuse, "calls of one program may be in the wrong order")
 }
 
@@ -428,7 +428,7 @@ func TestARepeatedProgramThatPassesEndsInTime(t *testing.T) {
 	c := newChecker(t, func() *correct { return &correct{} }, []any{(*correct).Add})
 	require.NoError(t, c.validate("", 0))
 	// Repeats marks the program as known to fail, and For is the total time.
-	found, done := c.play(program.Work{Programs: []string{"Add;Add"}, Repeats: true, For: 50 * time.Millisecond})
+	found, done := c.runPrograms(program.Work{Programs: []string{"Add;Add"}, Repeats: true, For: 50 * time.Millisecond})
 	require.Nil(t, found)
 	require.Positive(t, done.Runs)
 }
@@ -438,7 +438,7 @@ func TestARepeatedProgramThatPassesEndsInTime(t *testing.T) {
 func TestCallsThatHangWithoutConcurrencyAreNoFinding(t *testing.T) {
 	c := newChecker(t, func() *bucket { return &bucket{start: time.Now()} }, []any{(*bucket).Take, (*bucket).Available})
 	require.NoError(t, c.validate("", 0))
-	found, done := c.play(program.Work{Programs: []string{"before:Available;Take;Available"}, Runs: 20})
+	found, done := c.runPrograms(program.Work{Programs: []string{"before:Available;Take;Available"}, Runs: 20})
 	require.Nil(t, found)
 	require.Equal(t, 20, done.Runs)
 }
@@ -487,7 +487,7 @@ func TestCallsThatHangAfterUnfinishedWorkAreNoFinding(t *testing.T) {
 	c := newChecker(t, func() *warming { return &warming{} },
 		[]any{(*warming).Take, (*warming).Destroy, Last((*warming).Close)})
 	require.NoError(t, c.validate("", 0))
-	found, done := c.play(program.Work{Programs: []string{"before:Take,Take;Destroy;after:Take,Close"}, Runs: 20})
+	found, done := c.runPrograms(program.Work{Programs: []string{"before:Take,Take;Destroy;after:Take,Close"}, Runs: 20})
 	require.Nil(t, found)
 	require.Equal(t, 20, done.Runs)
 }

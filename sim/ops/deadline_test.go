@@ -23,9 +23,9 @@ func TestACallThatAlsoBlocksSequentiallyBeforeADeadlineIsNoHang(t *testing.T) {
 	p, err := program.Parse("before:Limit.0.3;Write,Write;Read")
 	require.NoError(t, err)
 	// s has the outcomes of the sequential orders, and s.judge compares a concurrent run with them.
-	s, ok := c.specify(p)
+	s, ok := c.specificationOf(p)
 	require.True(t, ok)
-	o := c.concurrent(p)
+	o := c.runConcurrently(p)
 	require.Equal(t, running, o.results[2].State, "nothing reads the second write")
 	require.Empty(t, s.judge(o))
 	o.results[3].State = running

@@ -14,18 +14,18 @@ import (
 
 // outcome is what a program, a generated set of calls of the type under test, did in one run.
 type outcome struct {
-	run     *run
-	results []result // the results of the program's calls, in the order of Program.Calls
-	end     bubbleEnd
-	left    int  // goroutines alive at the end, not counting the callers of calls that never return
-	active  bool // the type started goroutines
+	run               *run
+	results           []result // the results of the program's calls, in the order of Program.Calls
+	end               bubbleEnd
+	left              int  // goroutines alive at the end, not counting the callers of calls that never return
+	startedGoroutines bool // the type started goroutines
 	// times has when each call began and ended, on a logical clock that all goroutines share. All are 0 with the race
 	// detector.
-	times   [][2]int64
-	longest time.Duration // virtual time that a call took
-	waited  bool          // a call did not return before a later one was made
-	early   bool          // like waited, for a call that is made before the goroutines start
-	clipped []string      // the keys of the operations whose results are too long to compare as a whole
+	times       [][2]int64
+	longest     time.Duration // virtual time that a call took
+	waited      bool          // a call did not return before a later one was made
+	setupWaited bool          // like waited, for a call that is made before the goroutines start
+	clipped     []string      // the keys of the operations whose results are too long to compare as a whole
 }
 
 // has reports whether a call ended in a state.
@@ -54,13 +54,13 @@ type run struct {
 	blocked      []int // the calls that have not returned within Patience in a sequential order
 	knownBlocked []int // like blocked, from an earlier run of the same order
 
-	waited     bool   // a call did not return within Patience
-	early      bool   // like waited, for a call that is made before the goroutines start
-	concurrent bool   // goroutines may be delayed
-	own        uint64 // goroutines that the run has started to make calls
-	new        uint64 // goroutines that have started during the run
-	earlier    uint64 // goroutines that have started before the run
-	bubble     int    // the ID of the run's synctest bubble; 0 under `windtunnel test`
+	callTimedOut     bool   // a call did not return within Patience
+	timedOutInSetup  bool   // like waited, for a call that is made before the goroutines start
+	concurrent       bool   // goroutines may be delayed
+	callerGoroutines uint64 // goroutines that the run has started to make calls
+	startedDuring    uint64 // goroutines that have started during the run
+	startedBefore    uint64 // goroutines that have started before the run
+	bubble           int    // the ID of the run's synctest bubble; 0 under `windtunnel test`
 }
 
 // callRecord is written by the goroutine that makes the call. Other goroutines may read the remaining fields only
@@ -88,15 +88,15 @@ func (r *run) play(f func()) outcome {
 		return outcome{run: r, end: endless, results: make([]result, len(r.calls))}
 	}
 	end, left := r.c.inBubble(func() {
-		if !r.c.seeded {
+		if !r.c.underScheduler {
 			r.bubble = thisGoroutine().Bubble
 		}
-		r.earlier = goroutinesStarted()
+		r.startedBefore = goroutinesStarted()
 		f()
 		time.Sleep(r.c.endTime()) // let the background work that the calls have started finish
-		r.new = goroutinesStarted() - r.earlier
+		r.startedDuring = goroutinesStarted() - r.startedBefore
 	})
-	o := outcome{run: r, end: end, left: left, waited: r.waited, early: r.early}
+	o := outcome{run: r, end: end, left: left, waited: r.callTimedOut, setupWaited: r.timedOutInSetup}
 	for i := range r.calls {
 		call := &r.calls[i]
 		state := callState(atomic.LoadUint32(&call.state))
@@ -117,7 +117,7 @@ func (r *run) play(f func()) outcome {
 		o.results = append(o.results, found)
 	}
 	if end == ended {
-		o.active = r.new > r.own
+		o.startedGoroutines = r.startedDuring > r.callerGoroutines
 	}
 	if r.p.Crowd() { // many goroutines make the same call, so sort their results
 		slices.SortFunc(o.results[len(r.p.Before):len(o.results)-len(r.p.After)], compareResults)
@@ -187,7 +187,7 @@ func (c *caller) callOnce(call *callRecord, round int) (state callState, text st
 		}
 	}()
 	var results []reflect.Value
-	c.run.included(func() { results = o.function.Call(arguments) })
+	c.run.allowingDelays(func() { results = o.function.Call(arguments) })
 	for i, v := range results {
 		if c.run.c.passedOn(v) {
 			c.owned = append(c.owned, v)
@@ -248,7 +248,7 @@ func (c *checker) operation(key string) Operation {
 // await makes call i in a goroutine of its own, and waits until it has returned or the checker's patience has passed.
 func (r *run) await(caller *caller, i int) {
 	done := make(chan struct{}, 1)
-	r.own++
+	r.callerGoroutines++
 	role := program.First
 	if i >= len(r.p.Before) {
 		role = program.Then
@@ -264,12 +264,12 @@ func (r *run) await(caller *caller, i int) {
 	case <-done:
 		caller.owned = own.owned
 	case <-time.After(r.c.patience):
-		r.waited = true
+		r.callTimedOut = true
 	}
 }
 
-// concurrent runs the program with its goroutines running concurrently.
-func (c *checker) concurrent(p program.Program) outcome {
+// runConcurrently runs the program with its goroutines running concurrently.
+func (c *checker) runConcurrently(p program.Program) outcome {
 	c.runs.Started++
 	r := c.newRun(p)
 	r.concurrent = true
@@ -284,16 +284,16 @@ func (c *checker) concurrent(p program.Program) outcome {
 		for g, calls := range p.Beside {
 			own, first := all.share(g, len(p.Beside)), next
 			next += len(calls)
-			r.own++
+			r.callerGoroutines++
 			startAs(p.RoleOf(g), func() {
-				if !c.seeded {
+				if !c.underScheduler {
 					startTogether(&ready, len(p.Beside))
 				}
 				for i := range calls {
 					if abandoned.Load() > 0 { // the calls of p.After have begun, and must run alone
 						return
 					}
-					if !c.seeded {
+					if !c.underScheduler {
 						spin()
 					}
 					own.call(first + i)
@@ -307,7 +307,7 @@ func (c *checker) concurrent(p program.Program) outcome {
 			case <-done:
 				continue
 			case <-limit:
-				r.waited = true
+				r.callTimedOut = true
 			}
 			break
 		}

@@ -17,10 +17,10 @@ const uncomparedRemedy = "add an ops.End operation that returns what matters as 
 // A specification has the results of sequential runs of one generated program, s.p; s.c is its checker.
 func (s *specification) noteUncompared(run outcome) {
 	c := s.c
-	if c.anyResult || c.realTime {
+	if c.acceptsAnyResult || c.realTime {
 		return
 	}
-	if s.anyOrder {
+	if s.orderInsufficient {
 		c.runs.AddGap("concurrent results that may depend on goroutines or time", uncomparedRemedy)
 	}
 	if run.waited && !run.has(running) { // A call has outlasted Patience, but has returned in the end.
@@ -94,8 +94,8 @@ type calledOperations struct {
 	worked, panicked  []string // the operations that have returned, or panicked, in a sequential run
 }
 
-// noteOrder adds the calls of a sequential run.
-func (s *specification) noteOrder(o outcome) {
+// noteSequentialRun adds the calls of a sequential run.
+func (s *specification) noteSequentialRun(o outcome) {
 	for i, call := range s.p.Calls() {
 		if name := s.c.operation(call.Operation).name; o.results[i].State == returned {
 			s.c.called.worked = appendNew(s.c.called.worked, name)

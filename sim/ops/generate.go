@@ -24,7 +24,7 @@ type generator struct {
 	rand      *rand.Rand
 	all       []Operation // the operations from which to choose
 	pairs     [][2]string // pairs of operations that the user wants to be called concurrently; see Beside
-	use       []Operation // the subset of the operations that this program uses
+	selected  []Operation // the subset of the operations that this program uses
 	used      map[string]bool
 	rarity    int  // how much rarer than usual repeated calls and crowds (many goroutines with one call) are
 	hasOneKey bool // calls share their first argument, so that they meet at one key of a map or cache
@@ -39,12 +39,12 @@ func (c *checker) generate(seed, number uint64) program.Program {
 		g.all, g.pairs, g.rarity, limit = c.survey.operations, c.survey.pairs, surveyRarity, surveyConcurrent
 	}
 	for _, i := range g.rand.Perm(len(g.all))[:min(len(g.all), 2+g.rand.IntN(4))] {
-		g.use = append(g.use, g.all[i])
+		g.selected = append(g.selected, g.all[i])
 	}
 	g.hasOneKey = (len(g.pairs) > 0 || c.survey != nil) && g.rand.IntN(2) == 0
 	var p program.Program
 	if len(g.pairs) > 0 && g.rand.IntN(2) == 0 {
-		p = g.aimed()
+		p = g.fromPair()
 	} else {
 		p = g.random(limit)
 	}
@@ -58,7 +58,7 @@ func (c *checker) generate(seed, number uint64) program.Program {
 // random generates a program with at most limit concurrent calls, or with a crowd. The method after adds the final
 // calls.
 func (g *generator) random(limit int) (p program.Program) {
-	p.Before = g.before()
+	p.Before = g.setupCalls()
 	total := 0
 	for range 2 + g.rand.IntN(3)/2 {
 		var calls []program.Call
@@ -68,7 +68,7 @@ func (g *generator) random(limit int) (p program.Program) {
 			}
 			// A first operation is only called before the goroutines start, and no call of its goroutine follows a last
 			// operation.
-			call, o, ok := g.call(func(o Operation) bool { return !o.first && !o.end })
+			call, o, ok := g.call(func(o Operation) bool { return !o.first && !o.afterAll })
 			if !ok {
 				break
 			}
@@ -102,18 +102,18 @@ func (g *generator) after(p program.Program) (calls []program.Call) {
 		}
 	}
 	isLast := func(call program.Call) bool { return g.c.operation(call.Operation).last }
-	final := slices.IndexFunc(g.c.operations, func(o Operation) bool { return o.always })
+	final := slices.IndexFunc(g.c.operations, func(o Operation) bool { return o.defaultLast })
 	if final >= 0 && !slices.ContainsFunc(append(p.Calls(), calls...), isLast) {
-		calls = append(calls, g.with(g.c.operations[final]))
+		calls = append(calls, g.callOf(g.c.operations[final]))
 	}
 	return calls
 }
 
-// before generates the calls that are made before the goroutines start.
-func (g *generator) before() (calls []program.Call) {
+// setupCalls generates the calls that are made before the goroutines start.
+func (g *generator) setupCalls() (calls []program.Call) {
 	for _, o := range g.all {
 		if o.first && g.rand.IntN(4) > 0 {
-			calls = append(calls, g.with(o))
+			calls = append(calls, g.callOf(o))
 		}
 	}
 	for range g.rand.IntN(maxBefore + 1) {
@@ -133,15 +133,15 @@ func (g *generator) before() (calls []program.Call) {
 // call generates a call of an operation that may be called now.
 func (g *generator) call(may func(Operation) bool) (program.Call, Operation, bool) {
 	for range 8 {
-		if o := g.use[g.rand.IntN(len(g.use))]; may(o) && !(o.once && g.used[o.key]) {
-			return g.with(o), o, true
+		if o := g.selected[g.rand.IntN(len(g.selected))]; may(o) && !(o.once && g.used[o.key]) {
+			return g.callOf(o), o, true
 		}
 	}
 	return program.Call{}, Operation{}, false
 }
 
-// with generates a call of an operation, with random arguments.
-func (g *generator) with(o Operation) program.Call {
+// callOf generates a call of an operation, with random arguments.
+func (g *generator) callOf(o Operation) program.Call {
 	g.used[o.key] = true
 	call := program.Call{Operation: o.key}
 	needsKey := g.hasOneKey

@@ -34,13 +34,15 @@ func (c *checker) takeCensus() census {
 	next, stop := iter.Pull(func(yield func(int) bool) { yield(thisGoroutine().ID) })
 	newest, _ := next()
 	stop()
-	return census{offset: newest - int(goroutinesStarted()), all: program.Goroutines(allStacks()), isSeeded: c.seeded}
+	return census{offset: newest - int(goroutinesStarted()), all: program.Goroutines(allStacks()), isSeeded: c.underScheduler}
 }
 
-// of returns the goroutines that a run has started. It excludes goroutines that leftover goroutines of an earlier run
-// have started meanwhile.
-func (c census) of(r *run) []program.Goroutine {
-	isNew := func(id int) bool { return id > c.offset+int(r.earlier) && id <= c.offset+int(r.earlier+r.new) }
+// startedBy returns the goroutines that a run has started. It excludes goroutines that leftover goroutines of an
+// earlier run have started meanwhile.
+func (c census) startedBy(r *run) []program.Goroutine {
+	isNew := func(id int) bool {
+		return id > c.offset+int(r.startedBefore) && id <= c.offset+int(r.startedBefore+r.startedDuring)
+	}
 	return slices.DeleteFunc(slices.Clone(c.all), func(g program.Goroutine) bool {
 		if !c.isSeeded {
 			return g.Bubble != r.bubble || strings.HasPrefix(g.Creator, "testing")
@@ -76,27 +78,27 @@ func (s *specification) mayHaveLeaked(o outcome) bool {
 
 // leaks reports whether a run has left goroutines that no sequential order leaves, and sets s.stuck to them. It reruns
 // the orders now, so that their goroutines have had no more time to end than the goroutines of the run. In the mode
-// atRest, a call's background work finishes before the next call.
+// awaitBackground, a call's background work finishes before the next call.
 func (s *specification) leaks(o outcome) bool {
 	var orders []*run
 	for _, order := range s.orders {
-		again := s.c.sequential(s.p, order, atRest)
-		if s.c.seeded && again.left >= o.left {
+		again := s.c.sequential(s.p, order, awaitBackground)
+		if s.c.underScheduler && again.left >= o.left {
 			s.left = max(s.left, again.left)
 			return false
 		}
 		orders = append(orders, again.run)
 	}
 	alive := s.c.takeCensus()
-	s.stuck = nil
+	s.leftGoroutines = nil
 	for _, order := range orders {
-		more := surplus(alive.of(o.run), alive.of(order))
+		more := surplus(alive.startedBy(o.run), alive.startedBy(order))
 		if len(more) == 0 {
-			s.left = max(s.left, len(alive.of(order)))
+			s.left = max(s.left, len(alive.startedBy(order)))
 			return false
 		}
-		if s.stuck == nil || len(more) < len(s.stuck) {
-			s.stuck = more
+		if s.leftGoroutines == nil || len(more) < len(s.leftGoroutines) {
+			s.leftGoroutines = more
 		}
 	}
 	return true
@@ -120,11 +122,11 @@ func (s *specification) isOurHang(o outcome) bool {
 		s.c.runs.AddGap("the longest waits in "+s.c.t.Name(), "keep the test, and add ops.Patience")
 		return true
 	}
-	s.stuck = s.c.takeCensus().of(o.run)
+	s.leftGoroutines = s.c.takeCensus().startedBy(o.run)
 	isSequential := slices.ContainsFunc(s.runs, func(r sequentialRun) bool {
 		return r.covers(o, running) || s.c.overdraws(s.p) && slices.Equal(r.waitingOperations(), o.waitingOperations())
 	})
-	return isSequential && slices.ContainsFunc(s.stuck, func(g program.Goroutine) bool {
+	return isSequential && slices.ContainsFunc(s.leftGoroutines, func(g program.Goroutine) bool {
 		return g.MakesCalls() && !g.WaitsForMutex()
 	})
 }
@@ -188,10 +190,10 @@ func (r *run) returnsLater() bool {
 	return true
 }
 
-// sendStuck sends `windtunnel test` the stacks of the goroutines that the latest leak or hang has left.
-func (s *specification) sendStuck() {
+// sendStuckStacks sends `windtunnel test` the stacks of the goroutines that the latest leak or hang has left.
+func (s *specification) sendStuckStacks() {
 	var dump strings.Builder
-	for _, g := range s.stuck {
+	for _, g := range s.leftGoroutines {
 		dump.WriteString(g.Stack + "\n\n")
 	}
 	if dump.Len() > 0 {

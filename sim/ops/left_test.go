@@ -16,12 +16,12 @@ func TestAGoroutineThatSequentialRunsAlsoLeaveIsNoLeak(t *testing.T) {
 	require.NoError(t, c.validate("", 0))
 	p, err := program.Parse("Start;Close")
 	require.NoError(t, err)
-	s, ok := c.specify(p)
+	s, ok := c.specificationOf(p)
 	require.True(t, ok)
 	s.left = 0
-	o := c.concurrent(p)
+	o := c.runConcurrently(p)
 	require.Empty(t, s.judge(o), "each sequential order also leaves a goroutine behind")
-	left := c.takeCensus().of(o.run)
+	left := c.takeCensus().startedBy(o.run)
 	require.Len(t, left, 1)
 	require.Regexp(t, `^the goroutine that ops.\(\*starter\).Start has started at left_test.go:\d+ `, left[0].Name())
 }
@@ -40,7 +40,7 @@ func TestASeededRunHasOnlyItsOwnGoroutines(t *testing.T) {
 	own := []program.Goroutine{{ID: 13, Parent: 5}, {ID: 15, Parent: 14}, {ID: 16}}
 	others := []program.Goroutine{test, earlier, {ID: 17, Parent: earlier.ID}, {ID: 18, Parent: test.ID}}
 	alive := census{all: append(others, own...), offset: 2, isSeeded: true}
-	require.Equal(t, own, alive.of(&run{earlier: 10, new: 5}))
+	require.Equal(t, own, alive.startedBy(&run{startedBefore: 10, startedDuring: 5}))
 }
 
 func TestLeftoverGoroutinesAreMatchedByTheirGoStatement(t *testing.T) {

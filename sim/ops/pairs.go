@@ -22,7 +22,7 @@ func Beside(name string, others ...string) Setting {
 // concurrentOperation returns the index of the first operation that has the name and may be called concurrently, or -1.
 // An operation that is marked as first or end is called only before or after the concurrent calls.
 func (c *checker) concurrentOperation(name string) int {
-	return slices.IndexFunc(c.operations, func(o Operation) bool { return o.name == name && !o.first && !o.end })
+	return slices.IndexFunc(c.operations, func(o Operation) bool { return o.name == name && !o.first && !o.afterAll })
 }
 
 func (c *checker) validatePairs() error {
@@ -40,15 +40,15 @@ func (c *checker) validatePairs() error {
 	return nil
 }
 
-// aimed generates a program whose concurrent calls (Program.Beside) are one of the pairs passed to Beside. It leaves
+// fromPair generates a program whose concurrent calls (Program.Beside) are one of the pairs passed to Beside. It leaves
 // out the calls that follow the concurrent calls, which generator.after adds.
-func (g *generator) aimed() (p program.Program) {
+func (g *generator) fromPair() (p program.Program) {
 	pair := g.pairs[g.rand.IntN(1+g.rand.IntN(len(g.pairs)))]
 	// Shuffle the pair, because without a delay the first goroutine always runs first.
 	for _, i := range g.rand.Perm(len(pair)) {
 		o := g.c.operations[g.c.concurrentOperation(pair[i])]
-		p.Beside, g.use = append(p.Beside, []program.Call{g.with(o)}), append(g.use, o)
+		p.Beside, g.selected = append(p.Beside, []program.Call{g.callOf(o)}), append(g.selected, o)
 	}
-	p.Before = g.before()
+	p.Before = g.setupCalls()
 	return p
 }

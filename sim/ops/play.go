@@ -71,12 +71,12 @@ const (
 	minMisused = 20
 )
 
-// play runs programs until the first finding, the end of the work, or a run that leaves the process unusable
+// runPrograms runs programs until the first finding, the end of the work, or a run that leaves the process unusable
 // (c.spoiled). It reports the progress to the parent process.
-func (c *checker) play(w program.Work) (*program.Finding, progress) {
+func (c *checker) runPrograms(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
-	c.runs, c.reducing, c.rareControl = account.Account{}, w.Only != "" && !w.Seeded, w.IsRareControl()
+	c.runs, c.isShrinking, c.rareControl = account.Account{}, w.Only != "" && !w.Seeded, w.IsRareControl()
 	watchesTest := !w.Seeded && !c.t.Failed() // windtunnel test sees such a failure by itself.
 	started, limit := time.Now(), maxGoroutines
 	if w.Seeded {
@@ -85,7 +85,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 	if !w.Repeats && !w.Specify { // a single program that is known to fail runs without a step budget
 		c.budget = c.newBudget()
 	}
-	for (w.For == 0 || time.Since(started) < w.For) && runtime.NumGoroutine() < limit && !c.spoiled && !c.refused {
+	for (w.For == 0 || time.Since(started) < w.For) && runtime.NumGoroutine() < limit && !c.processUnusable && !c.constructorFailed {
 		p, ok := c.next(w, done.Programs)
 		if !ok || c.isSurveyOver() {
 			break
@@ -106,7 +106,7 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 		if left := w.For - time.Since(started); w.For > 0 && (w.Each == 0 || left < w.Each) {
 			this.Each = max(left, 1)
 		}
-		found, runs := c.playProgram(p, this, out)
+		found, runs := c.checkProgram(p, this, out)
 		done.Runs, done.runs = done.Runs+runs, c.runs
 		if !w.Seeded { // Report now, because the next program may crash the process.
 			out.Report(program.AccountWord, c.runs)
@@ -126,8 +126,8 @@ func (c *checker) play(w program.Work) (*program.Finding, progress) {
 		done.Misuse = c.misuse
 	}
 	done.Called = c.called
-	done.Refused = !c.spoiled && c.refused
-	if c.spoiled {
+	done.Refused = !c.processUnusable && c.constructorFailed
+	if c.processUnusable {
 		done.Undecided = 1
 	}
 	out.Report(program.DoneWord, done.reported(w))
@@ -157,19 +157,19 @@ const firstRuns = 10
 // sequential runs alone may take longer.
 const minRuns = 3
 
-// playProgram runs a program in each sequential order to learn its valid results, and then concurrently until a run
+// checkProgram runs a program in each sequential order to learn its valid results, and then concurrently until a run
 // fails or a limit of w is reached.
-func (c *checker) playProgram(
+func (c *checker) checkProgram(
 	p program.Program, w program.Work, out program.Reporter,
 ) (found *program.Finding, runs int) {
 	started := time.Now()
 	more := func() bool {
 		return (w.Runs == 0 || runs < w.Runs) && (w.Each == 0 || runs < minRuns || time.Since(started) < w.Each) &&
-			!c.spoiled && !c.refused && !c.isSurveyOver()
+			!c.processUnusable && !c.constructorFailed && !c.isSurveyOver()
 	}
 	var first []outcome
-	if c.survey != nil && c.anyResult { // c.survey is set if windtunnel has generated the test.
-		first, runs = c.screen(p, w.Runs)
+	if c.survey != nil && c.acceptsAnyResult { // c.survey is set if windtunnel has generated the test.
+		first, runs = c.runUntilSuspect(p, w.Runs)
 		if first == nil {
 			return nil, runs
 		}
@@ -178,10 +178,10 @@ func (c *checker) playProgram(
 	if w.Repeats {
 		out.Report(program.ConcurrentWord, true)
 		for ; runs < firstRuns && more(); runs++ {
-			first = append(first, c.concurrent(p))
+			first = append(first, c.runConcurrently(p))
 		}
 	}
-	s, ok := c.specify(p)
+	s, ok := c.specificationOf(p)
 	if !ok {
 		c.notePlanned(p)
 		c.runs.Started++
@@ -207,7 +207,7 @@ func (c *checker) playProgram(
 	}
 	for more() {
 		runs++
-		if f := judge(c.concurrent(p)); f != nil {
+		if f := judge(c.runConcurrently(p)); f != nil {
 			return f, runs
 		}
 	}

@@ -19,8 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// played is the result of a child process that has run programs, the generated sets of concurrent calls.
-type played struct {
+// childResult is the result of a child process that has run programs, the generated sets of concurrent calls.
+type childResult struct {
 	progress
 	found  *program.Finding
 	misuse string // the output of a sequential run in which a call panicked or the process crashed
@@ -31,14 +31,14 @@ const (
 	maxOutput = 16 << 20
 )
 
-// start runs work in a child process, so that a crash ends only the child.
-func (c *checker) start(parent context.Context, w program.Work) (played, error) {
+// runInChild runs work in a child process, so that a crash ends only the child.
+func (c *checker) runInChild(parent context.Context, w program.Work) (childResult, error) {
 	w.Test = c.t.Name()
 	ctx, cancel := context.WithTimeout(parent, startTime+2*w.For+maxRunning)
 	defer cancel()
 	binary, err := os.Executable()
 	if err != nil {
-		return played{}, err
+		return childResult{}, err
 	}
 	command := exec.CommandContext(ctx, binary, testArguments(w.Test)...)
 	command.Env = append(os.Environ(), w.Variable(), "GORACE=halt_on_error=1 atexit_sleep_ms=0")
@@ -48,16 +48,16 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 	err = command.Run()
 	var exited *exec.ExitError
 	if err != nil && !errors.As(err, &exited) {
-		return played{}, fmt.Errorf("start %s again: %w", binary, err)
+		return childResult{}, fmt.Errorf("start %s again: %w", binary, err)
 	}
 	// The guard is the part of the overlay that ends a process which tries to reach a real server.
 	if os.Getenv(shm.GuardVariable) != "" && command.ProcessState.ExitCode() == shm.ExitNeedsLinux {
 		os.Exit(shm.ExitNeedsLinux) //nolint:gocritic // The guard has ended the child, and so ends this process.
 	}
 	if output.Len() == maxOutput {
-		return played{}, fmt.Errorf("the operations print more than %d MB: turn their output off", maxOutput>>20)
+		return childResult{}, fmt.Errorf("the operations print more than %d MB: turn their output off", maxOutput>>20)
 	}
-	p, err := readPlayed(untilCrash(output.Bytes()), err)
+	p, err := readChildResult(untilCrash(output.Bytes()), err)
 	if ctx.Err() != nil {
 		return p.killed(), context.Cause(parent)
 	}
@@ -66,13 +66,13 @@ func (c *checker) start(parent context.Context, w program.Work) (played, error) 
 
 // killed returns the result of a process that was killed from outside. The kill counts as a timeout and not as a crash,
 // but a finding that the process reported earlier is kept.
-func (p played) killed() played {
+func (p childResult) killed() childResult {
 	if p.found != nil && p.found.Kind != program.Crash {
 		return p
 	}
 	p.runs.SetAside(account.TimedOut, p.runs.Failed)
 	p.runs.Failed = 0
-	return played{progress: p.progress}
+	return childResult{progress: p.progress}
 }
 
 // testArguments returns the flags that run one test, and the flags that the user has given to the tests.
@@ -101,9 +101,9 @@ func (b *limitedBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// readPlayed reads the reports in a process's output. ended is how it exited.
-func readPlayed(output []byte, ended error) (played, error) {
-	var p played
+// readChildResult reads the reports in a process's output. ended is how it exited.
+func readChildResult(output []byte, ended error) (childResult, error) {
+	var p childResult
 	var last program.Begun
 	concurrent, done := false, false
 	rest, err := program.ReadReports(output, func(word string, value []byte) error {

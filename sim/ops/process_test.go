@@ -30,7 +30,7 @@ func TestReportsDuringACrashDoNotHideItsMessage(t *testing.T) {
 				out.Report(program.DoneWord, progress{})
 			}
 		}
-		p, err := readPlayed(untilCrash(output.Bytes()), nil)
+		p, err := readChildResult(untilCrash(output.Bytes()), nil)
 		require.NoError(t, err)
 		require.NotNil(t, p.found)
 		require.Equal(t, "Get;Get", p.found.Program)
@@ -40,7 +40,7 @@ func TestReportsDuringACrashDoNotHideItsMessage(t *testing.T) {
 
 func TestAKilledProcessKeepsItsFinding(t *testing.T) {
 	for kind, isKept := range map[program.Kind]bool{program.WrongResult: true, program.Crash: false} {
-		p := played{found: &program.Finding{Kind: kind}}
+		p := childResult{found: &program.Finding{Kind: kind}}
 		require.Equal(t, isKept, p.killed().found != nil, kind)
 	}
 }

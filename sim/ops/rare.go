@@ -20,15 +20,15 @@ const (
 // the checker of the test, and s.p the generated program, whose field Beside has the calls of each concurrent
 // goroutine. Under the seeded scheduler, only a control run for a wrong result (rareControl) makes this check.
 func (s *specification) isRareResult(kind program.Kind, o outcome) bool {
-	if kind != program.WrongResult || s.c.seeded && !s.c.rareControl || s.c.budget.spent {
+	if kind != program.WrongResult || s.c.underScheduler && !s.c.rareControl || s.c.budget.spent {
 		return false
 	}
 	// A run with one goroutine is itself sequential. A finding that is being shrunk has already passed this check.
-	isRare := len(s.p.Beside) == 1 || !s.c.reducing && s.explainsByRareResult(o)
-	if isRare && s.c.seeded {
+	isRare := len(s.p.Beside) == 1 || !s.c.isShrinking && s.explainsByRareResult(o)
+	if isRare && s.c.underScheduler {
 		// Tell the host that the test has a rare random result.
 		records.Random.Send(s.c.t.Name(), "")
-		s.c.spoiled = true // A later finding of this process could not be replayed without these extra runs.
+		s.c.processUnusable = true // A later finding of this process could not be replayed without these extra runs.
 	}
 	return isRare
 }
@@ -39,10 +39,10 @@ func (s *specification) explainsByRareResult(o outcome) bool {
 	outer := s.c.budget // Restore the step budget afterwards, so that using it up here does not discard the finding.
 	defer func() { s.c.budget = outer }()
 	first, started := make([]outcome, len(s.orders)), time.Now()
-	for i := 0; i < maxRareRuns && (s.c.seeded || time.Since(started) < maxRareTime); i++ {
-		again := s.c.sequential(s.p, s.orders[i%len(first)], atRest)
+	for i := 0; i < maxRareRuns && (s.c.underScheduler || time.Since(started) < maxRareTime); i++ {
+		again := s.c.sequential(s.p, s.orders[i%len(first)], awaitBackground)
 		switch {
-		case again.end != ended, again.active:
+		case again.end != ended, again.startedGoroutines:
 			return false
 		case i < len(first):
 			first[i] = again
@@ -60,15 +60,15 @@ func (s *specification) explainsByRareResult(o outcome) bool {
 func (s *specification) markVarying(a, b outcome) {
 	for i, call := range s.p.Calls() {
 		if !s.varies[i] && a.results[i] != b.results[i] {
-			s.c.rare = appendNew(s.c.rare, call.Operation)
+			s.c.rareOperations = appendNew(s.c.rareOperations, call.Operation)
 		}
 	}
-	s.exemptRare()
+	s.exemptRareResults()
 }
 
-// exemptRare leaves the operations with rare random results out of the comparison.
-func (s *specification) exemptRare() {
+// exemptRareResults leaves the operations with rare random results out of the comparison.
+func (s *specification) exemptRareResults() {
 	for i, call := range s.p.Calls() {
-		s.varies[i] = s.varies[i] || slices.Contains(s.c.rare, call.Operation)
+		s.varies[i] = s.varies[i] || slices.Contains(s.c.rareOperations, call.Operation)
 	}
 }

@@ -13,9 +13,9 @@ import (
 func (c *checker) describe(p program.Program, f *program.Finding, s *specification, o outcome) string {
 	text := c.describeAll(p, o.results)
 	if f.Kind == program.Leak {
-		text += fmt.Sprintf("%d more goroutines are left than after any sequential order\n", len(s.stuck))
+		text += fmt.Sprintf("%d more goroutines are left than after any sequential order\n", len(s.leftGoroutines))
 		var names []string
-		for _, g := range s.stuck {
+		for _, g := range s.leftGoroutines {
 			names = appendNew(names, g.Name()+"\n")
 		}
 		return text + strings.Join(names, "")

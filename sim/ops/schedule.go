@@ -26,9 +26,10 @@ func reporter(w program.Work) program.Reporter {
 	return program.Reporter{Out: os.Stdout}
 }
 
-// included calls f. In a concurrent run under the seeded scheduler, it allows the goroutine to be delayed during f.
-func (r *run) included(f func()) {
-	if r.c.seeded && r.concurrent {
+// allowingDelays calls f. In a concurrent run under the seeded scheduler, it allows the goroutine to be delayed during
+// f.
+func (r *run) allowingDelays(f func()) {
+	if r.c.underScheduler && r.concurrent {
 		includeThisGoroutine()
 		defer exemptThisGoroutine()
 	}
@@ -37,9 +38,9 @@ func (r *run) included(f func()) {
 
 // construct returns a new value of the type under test.
 func (r *run) construct() (subject reflect.Value) {
-	r.c.refused = true // stays set if the constructor ends the test with t.Fatal
-	r.included(func() { subject = r.c.construct.Call(nil)[0] })
-	r.c.refused = false
+	r.c.constructorFailed = true // stays set if the constructor ends the test with t.Fatal
+	r.allowingDelays(func() { subject = r.c.construct.Call(nil)[0] })
+	r.c.constructorFailed = false
 	return subject
 }
 

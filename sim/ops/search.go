@@ -43,8 +43,8 @@ var defaultReduction = reduction{
 // simplest program that fails. In a child process that was started to run programs, search ends the test.
 func (c *checker) search(ctx context.Context) (*program.Finding, progress, error) {
 	w, assigned := program.AssignedWork()
-	c.seeded = w.Seeded
-	if c.seeded {
+	c.underScheduler = w.Seeded
+	if c.underScheduler {
 		return c.searchSeeded(w)
 	}
 	if assigned && w.Test == c.t.Name() {
@@ -52,7 +52,7 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 		if c.realTime {
 			c.patience = realPatience
 		}
-		c.play(w)
+		c.runPrograms(w)
 		// Fail the child's test on purpose, to skip a leak check in TestMain, such as goleak's, which runs only after a
 		// success. It would find the goroutines of hundreds of runs, which takes many seconds on a busy machine.
 		c.t.FailNow()
@@ -134,7 +134,7 @@ func (c *checker) searchFor(ctx context.Context, w program.Work) (
 		if w.For <= 0 {
 			w.For, w.Count, w.Runs = 0, 1, minRuns
 		}
-		p, err := c.start(ctx, w)
+		p, err := c.runInChild(ctx, w)
 		if err != nil {
 			return nil, total, "", err
 		}
@@ -179,7 +179,7 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 	case c.isGenerated(): // windtunnel test --types has generated the test
 		w = c.beginSurvey(w) // a survey runs many small programs a few times each
 	}
-	found, total := c.play(w)
+	found, total := c.runPrograms(w)
 	if found == nil && !w.Specify && (total.runs.Passed == 0 || total.runs.Missing() != 0) {
 		records.Unjudged.Send(c.t.Name(), "no program could be judged")
 	}
@@ -258,7 +258,7 @@ func (c *checker) reduce(ctx context.Context, found program.Finding, realTime bo
 func (c *checker) tryEach(ctx context.Context, texts []string, w program.Work) *program.Finding {
 	for len(texts) > 0 {
 		w.Programs = texts
-		p, err := c.start(ctx, w)
+		p, err := c.runInChild(ctx, w)
 		if err != nil {
 			return nil
 		}

@@ -11,11 +11,11 @@ import (
 type sequentialMode int
 
 const (
-	atRest       sequentialMode = iota // a call's background work finishes before the next call
-	noDelay                            // like atRest, but only 1 ns of virtual time passes
-	prompt                             // the next call begins as soon as the previous call has returned
-	oneGoroutine                       // all calls are made by one goroutine
-	modes                              // the number of the modes above
+	awaitBackground sequentialMode = iota // a call's background work finishes before the next call
+	noDelay                               // like awaitBackground, but only 1 ns of virtual time passes
+	prompt                                // the next call begins as soon as the previous call has returned
+	oneGoroutine                          // all calls are made by one goroutine
+	modes                                 // the number of the modes above
 
 	// These modes only show whether results depend on time: no time passes between the calls, or a long time.
 	noRest
@@ -46,7 +46,7 @@ func (r *run) inOrder(order []int, mode sequentialMode) outcome {
 			r.await(s.all, i)
 			r.rest(mode)
 		}
-		r.early = r.waited
+		r.timedOutInSetup = r.callTimedOut
 		s.shareOut()
 		for len(order) > 0 {
 			later := s.round(order, mode)
@@ -56,7 +56,7 @@ func (r *run) inOrder(order []int, mode sequentialMode) outcome {
 			order = later
 		}
 		s.all.owned = nil // the calls of After do not use the values that the calls of Before have returned
-		last := atRest
+		last := awaitBackground
 		if mode > modes {
 			last = mode
 		}
@@ -70,7 +70,7 @@ func (r *run) inOrder(order []int, mode sequentialMode) outcome {
 // rest waits between two calls, as the mode says.
 func (r *run) rest(mode sequentialMode) {
 	switch mode {
-	case atRest:
+	case awaitBackground:
 		time.Sleep(r.c.restTime())
 	case noDelay, noRest:
 		time.Sleep(time.Nanosecond) // virtual time passes when all goroutines wait
@@ -125,7 +125,7 @@ func (s *sequence) round(order []int, mode sequentialMode) (later []int) {
 		i := l.next
 		l.next++
 		l.busy = true
-		s.run.own++
+		s.run.callerGoroutines++
 		go func() {
 			l.caller.call(i)
 			l.done <- struct{}{}
@@ -138,7 +138,7 @@ func (s *sequence) round(order []int, mode sequentialMode) (later []int) {
 		case <-l.done:
 			l.busy = false
 		case <-time.After(patience):
-			s.run.waited, s.run.blocked = true, append(s.run.blocked, i)
+			s.run.callTimedOut, s.run.blocked = true, append(s.run.blocked, i)
 		}
 		s.run.rest(mode)
 	}
@@ -149,7 +149,7 @@ func (s *sequence) round(order []int, mode sequentialMode) (later []int) {
 func (s *sequence) callAll(order []int) {
 	r := s.run
 	done := make(chan struct{}, 1)
-	r.own++
+	r.callerGoroutines++
 	go func() {
 		defer func() { done <- struct{}{} }()
 		for i := range r.p.Before {
@@ -162,7 +162,7 @@ func (s *sequence) callAll(order []int) {
 		}
 		s.all.owned = nil
 		for i := range r.p.After {
-			r.rest(atRest)
+			r.rest(awaitBackground)
 			s.all.call(len(r.calls) - len(r.p.After) + i)
 		}
 	}()

@@ -23,7 +23,7 @@ func (c *checker) specifyPlain(p program.Program, report func(program.Specificat
 		found.Operations = append(found.Operations, o.key)
 	}
 	c.separator = "\x00"
-	s, ok := c.specify(p)
+	s, ok := c.specificationOf(p)
 	if !ok {
 		found.Problem = "its calls cannot be made one after the other"
 		report(found)
@@ -51,8 +51,8 @@ func (c *checker) specifyPlain(p program.Program, report func(program.Specificat
 func (c *checker) described(found program.Specification, s *specification) program.Specification {
 	found.Left = s.left // the most goroutines that a run leaves behind
 	for _, run := range s.runs {
-		found.Active = found.Active || run.active // whether the type under test starts goroutines
-		if !run.waited {                          // otherwise the duration includes waiting for a later call
+		found.Active = found.Active || run.startedGoroutines // whether the type under test starts goroutines
+		if !run.waited {                                     // otherwise the duration includes waiting for a later call
 			found.Took = max(found.Took, run.longest)
 		}
 		var results [][]string

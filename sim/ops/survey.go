@@ -71,7 +71,7 @@ func (c *checker) beginSurvey(w program.Work) program.Work {
 	if raceDetector {
 		// A process stops at its first finding, so most seeds ignore leaks: a frequent leak would hide data races.
 		w.Runs, c.mayLeak = surveyRaceRuns, c.mayLeak || w.Seed%8 > 1
-	} else if c.anyResult {
+	} else if c.acceptsAnyResult {
 		w.Runs = surveyRuns
 	}
 	return w
@@ -83,19 +83,19 @@ func (c *checker) isSurveyOver() bool {
 	return c.survey != nil && (hasRaced() || c.runs.Passed > 0 && records.Steps() > program.SurveySteps)
 }
 
-// screen runs a program concurrently without comparing results, until a run looks suspect and must be judged against
-// the sequential orders. It returns that run, if any, and the number of passing runs. It first runs one sequential
-// order, which rejects most programs that misuse the type. The first program of a process skips this step, because lazy
-// initialization can race only on first use.
-func (c *checker) screen(p program.Program, maxRuns int) (suspect []outcome, passed int) {
+// runUntilSuspect runs a program concurrently without comparing results, until a run looks suspect and must be judged
+// against the sequential orders. It returns that run, if any, and the number of passing runs. It first runs one
+// sequential order, which rejects most programs that misuse the type. The first program of a process skips this step,
+// because lazy initialization can race only on first use.
+func (c *checker) runUntilSuspect(p program.Program, maxRuns int) (suspect []outcome, passed int) {
 	s := &specification{c: c, p: p}
 	if c.runs.Started > 0 && !s.tryOrder(p.Orders()[0]) {
 		c.notePlanned(p)
-		c.runs = c.runs.Plus(account.OfAside(account.NoOrder, 1))
+		c.runs = c.runs.Plus(account.OfSetAside(account.NoOrder, 1))
 		return nil, 0
 	}
 	for passed < maxRuns && (passed == 0 || !c.isSurveyOver()) {
-		o := c.concurrent(p)
+		o := c.runConcurrently(p)
 		if o.end != ended || o.has(panicked) || o.has(running) || !o.has(returned) || s.mayHaveLeaked(o) {
 			return []outcome{o}, passed
 		}
@@ -135,7 +135,7 @@ func (g *generator) warmUp() (calls []program.Call) {
 		if o.once {
 			continue
 		}
-		call := g.with(o)
+		call := g.callOf(o)
 		for i, t := range g.c.parameters(o) {
 			if t.Kind() == reflect.Func {
 				call.Choices[i] = 0 // Choice 0 is a callback that returns at once.
@@ -161,7 +161,7 @@ func (g *generator) producerFor(call program.Call) (_ program.Call, ok bool) {
 				slices.Contains(g.c.parameters(o), t)
 		})
 		if len(producers) > 0 {
-			return g.with(producers[g.rand.IntN(len(producers))]), true
+			return g.callOf(producers[g.rand.IntN(len(producers))]), true
 		}
 	}
 	return program.Call{}, false

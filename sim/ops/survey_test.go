@@ -83,7 +83,7 @@ func TestASurveyRunsAllSequentialOrdersOnlyAfterASuspiciousRun(t *testing.T) {
 			}
 		}))
 		c.runs = account.Account{Started: want.earlier, Passed: want.earlier}
-		found, _ := c.playProgram(p, program.Work{Runs: surveyRuns}, program.Reporter{Out: io.Discard})
+		found, _ := c.checkProgram(p, program.Work{Runs: surveyRuns}, program.Reporter{Out: io.Discard})
 		require.Zero(t, c.runs.Missing()) // every run that has started has an outcome
 		if want.kind != "" {
 			require.Equal(t, want.kind, found.Kind)

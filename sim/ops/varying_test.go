@@ -48,7 +48,7 @@ func TestResultsThatVaryAreNotCompared(t *testing.T) {
 	c := newChecker(t, newSessions, []any{(*sessions).Login, (*sessions).Tokens})
 	require.NoError(t, c.validate("", 0))
 	for _, text := range []string{"Login;Tokens", "before:Login,Login,Login;Tokens;Login;after:Tokens", "4@Login"} {
-		found, done := c.play(program.Work{Programs: []string{text}, Runs: 20})
+		found, done := c.runPrograms(program.Work{Programs: []string{text}, Runs: 20})
 		require.Nil(t, found, text)
 		require.Equal(t, 20, done.Runs, text)
 	}
@@ -57,7 +57,7 @@ func TestResultsThatVaryAreNotCompared(t *testing.T) {
 // Tokens varies, but the result of Logins does not, so the lost update is still found.
 func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
 	need.Long(t)
-	found, _ := find(t, newSessions, Named("Login", func(s *sessions) { s.CountedLogin() }), (*sessions).Tokens,
+	found, _ := findBug(t, newSessions, Named("Login", func(s *sessions) { s.CountedLogin() }), (*sessions).Tokens,
 		End((*sessions).Logins))
 	require.Equal(t, program.WrongResult, found.Kind)
 	require.Contains(t, found.Text, "Logins() = 1\n")
@@ -66,11 +66,11 @@ func TestOtherResultsBesideThoseThatVaryAreCompared(t *testing.T) {
 func TestACheckThatRunsNoProgramFails(t *testing.T) {
 	c := newChecker(t, newSessions, nil)
 	require.Contains(t, c.failure(nil, progress{Programs: 7}, nil), "ops.Check: no program was run: each waits")
-	done := progress{Programs: 7, Runs: 2, runs: account.OfAside(account.Inconclusive, 1)}
+	done := progress{Programs: 7, Runs: 2, runs: account.OfSetAside(account.Inconclusive, 1)}
 	require.Contains(t, c.failure(nil, done, nil), "nothing was checked")
 	done.runs = done.runs.Plus(account.Account{Started: 1, Passed: 1})
 	require.Empty(t, c.failure(nil, done, nil))
-	c.seeded = true
+	c.underScheduler = true
 	require.Empty(t, c.failure(nil, progress{}, nil))
 }
 
@@ -83,10 +83,10 @@ func TestARareResultIsNoFinding(t *testing.T) {
 		require.NoError(t, c.validate("", 0))
 		p, err := program.Parse(text)
 		require.NoError(t, err)
-		s, ok := c.specify(p)
+		s, ok := c.specificationOf(p)
 		require.True(t, ok)
 		untilRare.Store(1)
-		o := c.concurrent(p)
+		o := c.runConcurrently(p)
 		require.Equal(t, program.WrongResult, s.judge(o), "the usual sequential runs miss it")
 		untilRare.Store(5)
 		require.Empty(t, s.judgeAndCount(o))
@@ -99,6 +99,6 @@ func TestAnOperationWithoutItsArgumentIsNamed(t *testing.T) {
 		Named("Get", func(*sessions) *lostUpdate { return nil }), Named("Put", func(*sessions, *lostUpdate) {}),
 	})
 	require.NoError(t, c.validate("", 0))
-	_, done := c.play(program.Work{Programs: []string{"Get,Put;Get"}, Runs: minRuns})
+	_, done := c.runPrograms(program.Work{Programs: []string{"Get,Put;Get"}, Runs: minRuns})
 	require.Regexp(t, `^not checked: Put, which has returned in no run \(`, done.Called.gaps().Lines()[0])
 }

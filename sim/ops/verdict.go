@@ -17,15 +17,15 @@ type specification struct {
 	runs   []sequentialRun
 	left   int // the largest number of goroutines after a sequential run
 
-	anyOrder     bool // results depend on more than the order of the calls
-	waits        bool // a call may wait for a later call, and takes effect some time after that
-	extended     bool // explainsAfterMoreRuns has made its runs in vain, and does not repeat them
-	withoutDelay bool // the orders have been run with less time between the calls, too
+	orderInsufficient bool // results depend on more than the order of the calls
+	waits             bool // a call may wait for a later call, and takes effect some time after that
+	triedMoreRuns     bool // explainsAfterMoreRuns has made its runs in vain, and does not repeat them
+	withoutDelay      bool // the orders have been run with less time between the calls, too
 	// varies has the calls whose results differ between equal sequential runs, once findVarying has run: they
 	// are random, or in the order of a map. They are not compared.
 	varies []bool
 
-	stuck []program.Goroutine // the goroutines that the latest leak or hang has left
+	leftGoroutines []program.Goroutine // the goroutines that the latest leak or hang has left
 
 	hasNotedResults bool // see noteUncompared
 }
@@ -35,12 +35,12 @@ type sequentialRun struct {
 	order []int
 }
 
-// specify runs a program in each sequential order. ok is false if the program is useless for testing concurrency: its
-// calls are invalid in some order, they wait for locks in a way that cannot be examined, or a setup call is still
-// blocked when the goroutines start. The goroutines' calls could overtake that setup call, which no sequential order
-// models.
-func (c *checker) specify(p program.Program) (s *specification, ok bool) {
-	s = &specification{c: c, p: p, orders: p.Orders(), anyOrder: c.anyResult || c.takeTime(p)}
+// specificationOf runs a program in each sequential order. ok is false if the program is useless for testing
+// concurrency: its calls are invalid in some order, they wait for locks in a way that cannot be examined, or a setup
+// call is still blocked when the goroutines start. The goroutines' calls could overtake that setup call, which no
+// sequential order models.
+func (c *checker) specificationOf(p program.Program) (s *specification, ok bool) {
+	s = &specification{c: c, p: p, orders: p.Orders(), orderInsufficient: c.acceptsAnyResult || c.takeTime(p)}
 	for _, order := range s.orders {
 		if !s.tryOrder(order) {
 			return nil, false
@@ -52,12 +52,12 @@ func (c *checker) specify(p program.Program) (s *specification, ok bool) {
 // tryOrder adds the run of one sequential order. It returns false if the run makes the program useless; see specify.
 func (s *specification) tryOrder(order []int) bool {
 	c := s.c
-	o := c.sequential(s.p, order, atRest) // atRest: the background work of each call finishes before the next call
-	s.noteOrder(o)
+	o := c.sequential(s.p, order, awaitBackground) // awaitBackground: the background work of each call finishes before the next call
+	s.noteSequentialRun(o)
 	if c.misuse == "" && o.has(panicked) {
 		c.misuse = c.describeAll(s.p, o.results)
 	}
-	if o.end != ended || c.refused || o.early || o.has(panicked) || s.repeatedWaits(o) {
+	if o.end != ended || c.constructorFailed || o.setupWaited || o.has(panicked) || s.repeatedCallBlocks(o) {
 		return false
 	}
 	s.add(o, order)
@@ -66,7 +66,7 @@ func (s *specification) tryOrder(order []int) bool {
 }
 
 func (s *specification) add(o outcome, order []int) {
-	s.anyOrder = s.anyOrder || o.active
+	s.orderInsufficient = s.orderInsufficient || o.startedGoroutines
 	s.waits = s.waits || o.waited
 	if !slices.ContainsFunc(s.runs, func(r sequentialRun) bool {
 		return slices.Equal(r.results, o.results) && slices.Equal(r.order, order)
@@ -89,8 +89,8 @@ func (c *checker) takeTime(p program.Program) bool {
 	})
 }
 
-// repeatedWaits reports whether a repeated call never returned. Its result does not say which repetition blocked.
-func (s *specification) repeatedWaits(o outcome) bool {
+// repeatedCallBlocks reports whether a repeated call never returned. Its result does not say which repetition blocked.
+func (s *specification) repeatedCallBlocks(o outcome) bool {
 	for i, call := range s.p.Calls() {
 		if call.Repeat > 1 && o.results[i].State == running {
 			return true
@@ -101,11 +101,11 @@ func (s *specification) repeatedWaits(o outcome) bool {
 
 // judge returns the kind of failure if no sequential order explains a concurrent outcome, or else "".
 func (s *specification) judge(o outcome) program.Kind {
-	s.anyOrder = s.anyOrder || o.active
+	s.orderInsufficient = s.orderInsufficient || o.startedGoroutines
 	switch {
 	case !s.explainsState(o, panicked):
 		return program.Panics // checked first: other calls may hang on a lock that the panicking call still holds
-	case o.end > deadlock, s.repeatedWaits(o), s.c.realTime: // The run is undecided, or cannot be judged.
+	case o.end > deadlock, s.repeatedCallBlocks(o), s.c.realTime: // The run is undecided, or cannot be judged.
 		return ""
 	case !s.explainsState(o, running) || s.brokenPromise(o):
 		return program.Hang
@@ -113,11 +113,11 @@ func (s *specification) judge(o outcome) program.Kind {
 		return ""
 	case s.mayHaveLeaked(o) && s.leaks(o):
 		return program.Leak
-	case s.c.anyResult || s.waits || s.explains(o):
+	case s.c.acceptsAnyResult || s.waits || s.explains(o):
 		return ""
-	case !s.anyOrder && !s.explainsAfterMoreRuns(o) && !s.dependsOnTime():
+	case !s.orderInsufficient && !s.explainsAfterMoreRuns(o) && !s.dependsOnTime():
 		return program.WrongResult
-	case s.anyOrder && !s.c.takeTime(s.p) && s.explainsBeginning(o) && !s.explainsAfterMoreRuns(o) &&
+	case s.orderInsufficient && !s.c.takeTime(s.p) && s.explainsBeginning(o) && !s.explainsAfterMoreRuns(o) &&
 		!s.dependsOnTime():
 		return program.WrongState
 	}
@@ -257,11 +257,11 @@ const (
 // findVarying repeats each order in the same way, and compares the results.
 func (s *specification) findVarying() {
 	s.varies = make([]bool, len(s.p.Calls()))
-	s.exemptRare()
+	s.exemptRareResults()
 	for _, order := range s.orders {
-		first := s.c.sequential(s.p, order, atRest)
+		first := s.c.sequential(s.p, order, awaitBackground)
 		for range max(equalRuns/len(s.orders), minEqualRuns) {
-			again := s.c.sequential(s.p, order, atRest)
+			again := s.c.sequential(s.p, order, awaitBackground)
 			if first.end != ended || again.end != ended {
 				break
 			}
@@ -275,7 +275,7 @@ func (s *specification) findVarying() {
 // explainsAfterMoreRuns repeats the sequential runs, with more or less time between the calls, and reports whether they
 // then explain o. Results may be random, or depend on the order of a map, or on the progress of background goroutines.
 func (s *specification) explainsAfterMoreRuns(o outcome) bool {
-	if s.extended {
+	if s.triedMoreRuns {
 		return s.explains(o)
 	}
 	if s.varies == nil {
@@ -284,7 +284,7 @@ func (s *specification) explainsAfterMoreRuns(o outcome) bool {
 			return true
 		}
 	}
-	s.extended = true
+	s.triedMoreRuns = true
 	for i := range max(maxMoreRuns/len(s.orders), int(modes)) {
 		for _, order := range s.orders {
 			more := s.c.sequential(s.p, order, sequentialMode(i)%modes)
@@ -293,7 +293,7 @@ func (s *specification) explainsAfterMoreRuns(o outcome) bool {
 			}
 		}
 		if s.explains(o) {
-			s.extended = false // the next unexplained outcome may need more runs, too
+			s.triedMoreRuns = false // the next unexplained outcome may need more runs, too
 			return true
 		}
 	}

@@ -58,7 +58,7 @@ func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 			}
 		})
 	}
-	s.whole = len(s.members) == len(scenarios) && !narrowed
+	s.isWholeSearch = len(s.members) == len(scenarios) && !narrowed
 	hasSearched = s.run(t)
 	if !hasSearched {
 		return nil

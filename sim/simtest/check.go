@@ -33,7 +33,7 @@ func CheckWith(t *testing.T, o Options, body func(r *check.Run)) explore.Report 
 		t.Fatal(err)
 	}
 	s := newSuite(o)
-	s.whole = whole
+	s.isWholeSearch = whole
 	m := s.add(t.Name(), Scenario{Name: o.Scenario, Body: body, Sometimes: o.Sometimes, Faults: o.Faults})
 	if s.run(t) {
 		m.reportTo(t)
@@ -43,11 +43,11 @@ func CheckWith(t *testing.T, o Options, body func(r *check.Run)) explore.Report 
 
 // suite is the common part of Check, Budget, Exhaust and FuzzCheck: scenarios, and how to run them.
 type suite struct {
-	options  Options
-	whole    bool // no flag has narrowed the search, so unmet demands are failures
-	members  []*member
-	pipeline *findings.Pipeline // runs the search, and stores its failures
-	running  sync.Mutex         // with Options.SeedCryptoRand, held by the run that uses crypto/rand
+	options       Options
+	isWholeSearch bool // no flag has narrowed the search, so unmet demands are failures
+	members       []*member
+	pipeline      *findings.Pipeline // runs the search, and stores its failures
+	running       sync.Mutex         // with Options.SeedCryptoRand, held by the run that uses crypto/rand
 
 	number    int            // how many checks the test has made before this one
 	isStopped bool           // a failure has stopped the search, because of -failfast
@@ -57,7 +57,7 @@ type suite struct {
 // member is a scenario of a suite, with what is known about it so far.
 type member struct {
 	explore.Scenario
-	play     func(*check.Run) // the body of the scenario
+	runBody  func(*check.Run) // the body of the scenario
 	test     string           // the name of its test
 	demands  explore.Demands  // the states and faults that its runs must reach
 	seeds    int              // the maximum number of schedules; 0: no limit
@@ -67,11 +67,11 @@ type member struct {
 }
 
 func (s *suite) add(test string, scenario Scenario) *member {
-	m := &member{play: scenario.Body, test: test}
+	m := &member{runBody: scenario.Body, test: test}
 	if s.options.SeedCryptoRand {
-		m.play = withSeededCryptoRand(m.play)
+		m.runBody = withSeededCryptoRand(m.runBody)
 	}
-	m.Scenario = m.races.watch(check.Scenario(scenario.Name, m.play))
+	m.Scenario = m.races.watch(check.Scenario(scenario.Name, m.runBody))
 	if s.options.SeedCryptoRand {
 		m.Scenario = oneAtATime(m.Scenario, &s.running)
 	}
@@ -99,7 +99,7 @@ func (s *suite) run(t *testing.T) (hasSearched bool) {
 	case !s.beginCheck(t):
 	case isRerun:
 		for _, m := range s.members {
-			serve(t, request, m.Scenario)
+			serveRerun(t, request, m.Scenario)
 		}
 	case len(s.members) == 0:
 	case *simFlags.doctor:
@@ -117,15 +117,15 @@ func (s *suite) run(t *testing.T) (hasSearched bool) {
 
 // finding is a suite's result for one scenario: a report, and what is wrong, as text.
 type finding struct {
-	report   explore.Report
-	failures []string
-	keptKey  string          // key of a failure from testdata/failures that has recurred
-	other    account.Account // the runs that the field report does not count, such as replays of kept failures
+	report      explore.Report
+	failures    []string
+	recurredKey string          // key of a failure from testdata/failures that has recurred
+	otherRuns   account.Account // the runs that the field report does not count, such as replays of kept failures
 
 	shrinking reportShrinking
 }
 
-func (f finding) account() account.Account { return findings.AccountOf(f.report).Plus(f.other) }
+func (f finding) account() account.Account { return findings.AccountOf(f.report).Plus(f.otherRuns) }
 
 // reportTo reports what is wrong, under the name of the test.
 func (f finding) reportTo(t *testing.T) {
@@ -171,21 +171,21 @@ func (s *suite) search(t *testing.T) {
 	c.Seeds, c.Choose = shareRuns(searched, o.AtLeast)
 	s.explore(ctx, t, searched, c)
 	for _, m := range searched {
-		m.failures = append(m.failures, s.confirmElsewhere(t, m)...)
+		m.failures = append(m.failures, s.confirmInNewProcess(t, m)...)
 		if m.holds() {
-			m.failures = cutShort(ctx, m.report.Runs, max(m.seeds, o.AtLeast))
+			m.failures = timeoutFailures(ctx, m.report.Runs, max(m.seeds, o.AtLeast))
 		}
 	}
-	if s.whole && !s.isStopped {
+	if s.isWholeSearch && !s.isStopped {
 		s.requireDemands(t)
-		s.requireRare(t)
+		s.requireRareBranches(t)
 	}
 	for _, m := range s.members {
 		s.requireJudged(m)
 		if m.holds() && o.Elsewhere > 0 { // Elsewhere is the number of seeds to repeat in another process
 			m.failures = s.compareProcesses(t, m)
 		}
-		m.conclude(t)
+		m.finishChecks(t)
 	}
 	s.logDemands(t)
 }
@@ -222,13 +222,13 @@ func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c 
 	}
 }
 
-// conclude adds leaked goroutines to the scenario's failures, fails it if its account allows no pass, and appends its
-// line to the file of -sim.report.
-func (m *member) conclude(t *testing.T) {
+// finishChecks adds leaked goroutines to the scenario's failures, fails it if its account allows no pass, and appends
+// its line to the file of -sim.report.
+func (m *member) finishChecks(t *testing.T) {
 	t.Helper()
 	if m.holds() {
-		m.races.addGap(&m.other)
-		m.addProbeGap(&m.other)
+		m.races.addGap(&m.otherRuns)
+		m.addProbeGap(&m.otherRuns)
 	}
 	m.failures = append(m.failures, m.leaks()...)
 	// An objection is a reason why the runs do not amount to a pass. Only options such as AllowUnjudged let a test get

@@ -56,7 +56,7 @@ func TestRapidDrawsWhatARunDoes(t *testing.T) {
 	simtest.Rapid(t, func(rt *rapid.T, r *check.Run) {
 		runs++
 		tasks := rapid.IntRange(1, 4).Draw(rt, "tasks")
-		raised(r, tasks, true)
+		increments(r, tasks, true)
 	})
 	assert.GreaterOrEqual(t, runs, 100)
 }

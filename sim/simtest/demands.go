@@ -67,10 +67,10 @@ const unreachedAdvice = "; a run ends with its workloads: make one last longer, 
 // for unmet demands.
 const firstRareRound = 1 << 20
 
-// requireRare runs additional schedules until every rare branch was taken, and fails the calling test if one is still
-// missing. It begins with the scenarios that reach a branch that was not taken, and then tries all scenarios. It does
-// nothing if a scenario failed, because that ended the search too early.
-func (s *suite) requireRare(t *testing.T) {
+// requireRareBranches runs additional schedules until every rare branch was taken, and fails the calling test if one is
+// still missing. It begins with the scenarios that reach a branch that was not taken, and then tries all scenarios. It
+// does nothing if a scenario failed, because that ended the search too early.
+func (s *suite) requireRareBranches(t *testing.T) {
 	t.Helper()
 	untaken := func() []string {
 		if len(s.where((*member).holds)) < len(s.members) {

@@ -79,9 +79,9 @@ func TestRareStateIsLookedForFurther(t *testing.T) {
 	assert.Less(t, report.Runs, 385, "it stops as soon as there is nothing to look for")
 }
 
-// shy is the body of a run whose only node may take a rare branch at two points. rare is the value of sim.Config.Rare:
-// if it is empty, no rare branch is taken.
-func shy(r *check.Run, rare string) {
+// twoRareBranches is the body of a run whose only node may take a rare branch at two points. rare is the value of
+// sim.Config.Rare: if it is empty, no rare branch is taken.
+func twoRareBranches(r *check.Run, rare string) {
 	w := r.World(sim.Config{Rare: rare})
 	w.Workload(w.AddNode("n1", func(core.Env) {}), "work", func(env core.Env) {
 		_, _ = env.Rare("n/small"), env.Rare("n/short")
@@ -97,8 +97,8 @@ func TestFixtureRareBranches(t *testing.T) {
 			rare = ""
 		}
 		simtest.Budget(t, o, []simtest.Scenario{
-			{Name: "one", Body: func(r *check.Run) { shy(r, rare) }},
-			{Name: "other", Body: func(r *check.Run) { shy(r, "") }},
+			{Name: "one", Body: func(r *check.Run) { twoRareBranches(r, rare) }},
+			{Name: "other", Body: func(r *check.Run) { twoRareBranches(r, "") }},
 		})
 	}
 }
@@ -150,7 +150,7 @@ func TestOnlyScenariosThatAskForARareBranchGetAdditionalRuns(t *testing.T) {
 	var others atomic.Int64
 	// A negative TwinEvery keeps seeds from running twice for the check of determinism.
 	simtest.Budget(t, simtest.Options{Seeds: 1, Base: 2, TwinEvery: -1, Rare: []string{"n/small"}}, []simtest.Scenario{
-		{Name: "asks", Body: func(r *check.Run) { shy(r, "shy") }},
+		{Name: "asks", Body: func(r *check.Run) { twoRareBranches(r, "shy") }},
 		{Name: "other", Body: func(r *check.Run) { others.Add(1); race(r, true) }},
 	})
 	require.EqualValues(t, 1, others.Load())
@@ -158,7 +158,7 @@ func TestOnlyScenariosThatAskForARareBranchGetAdditionalRuns(t *testing.T) {
 
 func TestAnUntakenRareBranchCausesAdditionalRuns(t *testing.T) {
 	o := simtest.Options{Seeds: 1, Base: 2, Rare: []string{"n/small", "n/short"}}
-	report := simtest.CheckWith(t, o, func(r *check.Run) { shy(r, "shy") })
+	report := simtest.CheckWith(t, o, func(r *check.Run) { twoRareBranches(r, "shy") })
 	require.Len(t, report.Rare, 2)
 	assert.Greater(t, report.Runs, 1)
 	assert.Less(t, report.Runs, 100, "it stops as soon as there is nothing to look for")

@@ -14,7 +14,7 @@ import (
 func (s *suite) diagnose(t *testing.T, m *member) {
 	t.Helper()
 	diagnosis, err := doctor.Diagnose(t.Context(), doctor.Case{
-		Name: m.Name, Body: m.play, Strategy: s.strategy(t), Seed: s.options.Base, Args: rerunArgs(m.test),
+		Name: m.Name, Body: m.runBody, Strategy: s.strategy(t), Seed: s.options.Base, Args: rerunArgs(m.test),
 	})
 	switch {
 	case err != nil:
@@ -31,5 +31,5 @@ func (s *suite) diagnose(t *testing.T, m *member) {
 // diverged describes a divergence, two runs of one seed that differ, with the command that explains it.
 func (s *suite) diverged(m *member, d *explore.Divergence) string {
 	next := fmt.Sprintf("%s -sim.doctor -sim.seed=%d", testCommand(m.test), d.Seed)
-	return fmt.Sprintf("%v\nask why: %s\n%s", d, next, hints(m.test, vet.Divergence))
+	return fmt.Sprintf("%v\nask why: %s\n%s", d, next, vetHints(m.test, vet.Divergence))
 }

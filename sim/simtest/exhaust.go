@@ -56,7 +56,7 @@ func ExhaustWith(t *testing.T, o ExhaustOptions, body func(r *check.Run)) explor
 	}
 	done := s.exhaust(t, o, m, body)
 	if *simFlags.replay == "" {
-		m.conclude(t)
+		m.finishChecks(t)
 		m.reportTo(t)
 	}
 	return done

@@ -49,7 +49,7 @@ func TestFixtureTorn(t *testing.T) {
 func TestFixtureTooMany(t *testing.T) {
 	if fixture("many") {
 		simtest.ExhaustWith(t, simtest.ExhaustOptions{Most: 5, Partial: fixture("partial")},
-			func(r *check.Run) { raised(r, 4, true) })
+			func(r *check.Run) { increments(r, 4, true) })
 	}
 }
 

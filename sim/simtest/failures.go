@@ -102,7 +102,7 @@ func (s *suite) shrink(t testing.TB, m *member, r explore.Report) (key, text str
 	case c.Err != nil: // An error in writing the file must not hide the failure.
 		text += fmt.Sprintf("no failure file: %v\n", c.Err)
 	case !failure.Blocked:
-		text += draw(c.Failure)
+		text += drawPictures(c.Failure)
 	}
 	text += hintsFor(t, c.Story.Outcome.Failure.Key)
 	if c.Story.Shrunk > 0 && len(r.Found) > 0 {
@@ -170,7 +170,7 @@ func (s *suite) replay(t *testing.T) {
 			*simFlags.replay, file.Scenario, t.Name())
 	}
 	if point := (stop.Point{Step: *simFlags.until, Text: *simFlags.stopAt}); point.IsSet() {
-		text, failed := point.Replay(file, m.play)
+		text, failed := point.Replay(file, m.runBody)
 		fmt.Fprint(t.Output(), text)
 		if failed {
 			t.Fail()
@@ -190,7 +190,7 @@ func (s *suite) replay(t *testing.T) {
 	}
 	if r.Verdict == explore.Gone {
 		if !r.Followed() { // the replay has not followed the recorded choices and settings
-			fmt.Fprint(t.Output(), hints(t.Name(), vet.Divergence))
+			fmt.Fprint(t.Output(), vetHints(t.Name(), vet.Divergence))
 			t.Error("the replay has no verdict; to confirm a fix, use windtunnel verify")
 		}
 		return
@@ -199,7 +199,7 @@ func (s *suite) replay(t *testing.T) {
 	if *simFlags.explain {
 		f = r.Explained(ctx, m.Body, command)
 	}
-	finding{failures: []string{f.Story.Text() + draw(f)}}.reportTo(t)
+	finding{failures: []string{f.Story.Text() + drawPictures(f)}}.reportTo(t)
 }
 
 // replayKept replays the files that a scenario has in testdata/failures of the package and of the module. It adds the
@@ -215,7 +215,7 @@ func (s *suite) replayKept(t testing.TB, m *member) {
 	kept = slices.DeleteFunc(kept, func(k findings.Kept) bool {
 		needsDetector := !detector.Built && settings.IsDataRace(k.File.Failure.Key, k.File.Config)
 		if needsDetector && k.File.Scenario == m.Name {
-			m.other.AddGap("the kept failure "+filepath.Base(k.Path), "run go test -race")
+			m.otherRuns.AddGap("the kept failure "+filepath.Base(k.Path), "run go test -race")
 		}
 		return needsDetector
 	})
@@ -226,16 +226,16 @@ func (s *suite) replayKept(t testing.TB, m *member) {
 	m.report.Base = s.options.Base
 	for _, r := range replayed {
 		if r.Verdict != explore.Gone {
-			m.keptKey = cmp.Or(m.keptKey, r.Outcome.Failure.Key)
+			m.recurredKey = cmp.Or(m.recurredKey, r.Outcome.Failure.Key)
 			text := r.Failure(replayCommand(m.test, r.Path)).Story.Text()
 			m.failures = append(m.failures, "a kept failure is back: "+r.Explain(r.File)+"\n"+text)
 		}
-		m.other = m.other.Plus(r.Account())
+		m.otherRuns = m.otherRuns.Plus(r.Account())
 	}
 	// m.holds reports that the scenario has no failure so far.
-	if m.holds() && m.other.Failed > 0 {
+	if m.holds() && m.otherRuns.Failed > 0 {
 		var text string
-		m.keptKey, text = s.shrink(t, m, explore.Report{Scenario: m.Name, Base: s.options.Base})
+		m.recurredKey, text = s.shrink(t, m, explore.Report{Scenario: m.Name, Base: s.options.Base})
 		m.failures = []string{"a kept failure is gone, but a similar schedule fails in another way:\n" + text}
 	}
 }

@@ -27,9 +27,9 @@ const fixtures = "SIMTEST_FIXTURES"
 // fixture reports whether the environment variable enables the fixture or option with this name.
 func fixture(name string) bool { return strings.Contains(os.Getenv(fixtures), name) }
 
-// raised runs tasks of one node that read a number, wait, and write it back incremented. Without a lock, an update
+// increments runs tasks of one node that read a number, wait, and write it back incremented. Without a lock, an update
 // is lost whenever two tasks wait at the same time.
-func raised(r *check.Run, tasks int, locked bool) {
+func increments(r *check.Run, tasks int, locked bool) {
 	w := r.World(sim.Config{})
 	n := w.AddNode("n1", func(core.Env) {})
 	number := 0
@@ -52,7 +52,7 @@ func raised(r *check.Run, tasks int, locked bool) {
 	require.Equal(r, tasks, number)
 }
 
-func race(r *check.Run, locked bool) { raised(r, 2, locked) }
+func race(r *check.Run, locked bool) { increments(r, 2, locked) }
 
 func TestFixtureRace(t *testing.T) {
 	if fixture("race") {
@@ -179,7 +179,7 @@ func TestFixtureFailures(t *testing.T) {
 func FuzzFixture(f *testing.F) {
 	simtest.FuzzCheck(f, func(r *check.Run) {
 		if fixture("fuzz") {
-			raised(r, 8, false)
+			increments(r, 8, false)
 		}
 		if fixture("seldom") {
 			check.Draw(r, "irrelevant", 0, 1, 2, 3)
@@ -198,7 +198,7 @@ func TestFixtureRapid(t *testing.T) {
 			case fixture("fatal"):
 				rt.Fatal("of rapid")
 			}
-			raised(r, tasks, false)
+			increments(r, tasks, false)
 		})
 	}
 }

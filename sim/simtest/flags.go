@@ -45,8 +45,8 @@ var simFlags = struct {
 		"0: none, and failure files hold all that the seed drew"),
 }
 
-// apply returns the options as overridden by the flags.
-func (o Options) apply() (Options, error) {
+// withFlags returns the options as overridden by the flags.
+func (o Options) withFlags() (Options, error) {
 	os.Getenv(flagsVariable) // read again, so that go test's result cache takes this variable into account
 	if environmentError != nil {
 		return o, environmentError
@@ -63,7 +63,7 @@ func (o Options) apply() (Options, error) {
 	if *simFlags.strategy != "" {
 		o.Strategy = *simFlags.strategy
 	}
-	_, err := pictures()
+	_, err := requestedPictures()
 	return o, err
 }
 

@@ -61,7 +61,7 @@ type fuzzer struct {
 // real timers and start no goroutines outside the simulator.
 func newFuzzer(f *testing.F, scenarios []Scenario) *fuzzer {
 	f.Helper()
-	o, err := (Options{}).apply()
+	o, err := (Options{}).withFlags()
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -18,7 +18,7 @@ func (f *finding) collectGaps(body explore.Body) explore.Body {
 		})
 		if o.Random { // a node has called env.Rand
 			// f.other is the account of what f.report does not count.
-			f.other.AddGap("other values of env.Rand", "use Check, too")
+			f.otherRuns.AddGap("other values of env.Rand", "use Check, too")
 		}
 		return o
 	}

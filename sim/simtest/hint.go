@@ -12,9 +12,9 @@ import (
 // maxHints is the maximum number of hints that a failing test prints.
 const maxHints = 5
 
-// hints returns a line for each mistake that windtunnel vet finds in the code of a test, and that can cause the given
-// symptom.
-func hints(test string, symptom vet.Symptom) string {
+// vetHints returns a line for each mistake that windtunnel vet finds in the code of a test, and that can cause the
+// given symptom.
+func vetHints(test string, symptom vet.Symptom) string {
 	var b strings.Builder
 	function, _, _ := strings.Cut(test, "/")
 	mistakes := vet.Hints(".", function, symptom)
@@ -32,9 +32,9 @@ func hints(test string, symptom vet.Symptom) string {
 func hintsFor(t testing.TB, key string) string {
 	switch {
 	case strings.HasPrefix(key, sim.KeyNoTask):
-		return hints(t.Name(), vet.NoTask)
+		return vetHints(t.Name(), vet.NoTask)
 	case strings.HasPrefix(key, sim.KeyRealDeadline):
-		return hints(t.Name(), vet.RealDeadline)
+		return vetHints(t.Name(), vet.RealDeadline)
 	}
 	return ""
 }

@@ -21,7 +21,7 @@ import (
 )
 
 func TestAReportNamesTheDelayedLineAndWhatOvertookIt(t *testing.T) {
-	file, report := recorded(t) // a shrunk failure of the program in survive_test.go
+	file, report := shrunkFailure(t) // a shrunk failure of the program in survive_test.go
 	require.Regexp(t, `(?m)^g1/push is DELAYED at \+99ms, in
   survive_test.go:\d+  _ = env.Sleep\(.*Instant\(99\*time.Millisecond.*
   g1/level OVERTAKES at \+150ms, and continues from

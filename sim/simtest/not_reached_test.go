@@ -53,7 +53,7 @@ func TestAKeptFailureThatReplaysWithAnotherKeyIsReported(t *testing.T) {
 	require.NoError(t, err)
 
 	s.replayKept(t, m)
-	require.Equal(t, "new", m.keptKey)
+	require.Equal(t, "new", m.recurredKey)
 	require.Contains(t, m.failures[0], "-sim.replay")
 	require.Positive(t, m.account().Failed)
 	require.Zero(t, m.account().Missing()) // every started run is counted as ended

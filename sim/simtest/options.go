@@ -103,7 +103,7 @@ func (o Options) resolve(t *testing.T) (Options, error) {
 	if err := o.validate(); err != nil {
 		return o, err
 	}
-	applied, err := o.apply()
+	applied, err := o.withFlags()
 	if err != nil {
 		return o, err
 	}

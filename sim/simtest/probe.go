@@ -40,7 +40,7 @@ func (s *suite) beginCheck(t *testing.T) (shouldRun bool) {
 
 // serveProbe runs the probe that the parent process has requested. It does not return.
 func (s *suite) serveProbe(t *testing.T, request probe.Request) {
-	request.Serve(t, func(scenario string) func(*check.Run) { return s.named(scenario).play })
+	request.Serve(t, func(scenario string) func(*check.Run) { return s.named(scenario).runBody })
 }
 
 // requireProbed probes the scenarios (members of the suite) that no campaign searches. It ends the test if one fails.

@@ -17,7 +17,7 @@ import (
 // itself, with its own flags, so there is no failure file.
 func Rapid(t *testing.T, body func(rt *rapid.T, r *check.Run)) {
 	t.Helper()
-	o, err := (Options{}).apply()
+	o, err := (Options{}).withFlags()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,8 +55,8 @@ func appendReport(f finding) error {
 		line.FailedAt, line.Key = r.Found[0].Index+1, r.Found[0].Outcome.Failure.Key
 	case r.Diverged != nil:
 		line.FailedAt, line.Key = r.Diverged.Index+1, "not deterministic"
-	case f.keptKey != "":
-		line.FailedAt, line.Key = 1, f.keptKey
+	case f.recurredKey != "":
+		line.FailedAt, line.Key = 1, f.recurredKey
 	case len(f.failures) > 0:
 		line.FailedAt, line.Key = max(r.Runs, 1), "outside the search"
 	}

@@ -76,8 +76,8 @@ func noise(w *sim.World, r *check.Run, g *sim.Node) {
 
 func bodyOf(e edits) explore.Body { return check.Scenario("stale", stale(e)).Body }
 
-// recorded finds a failure of the original program, and shrinks it.
-func recorded(t *testing.T) (explore.File, story.Story) {
+// shrunkFailure finds a failure of the original program, and shrinks it.
+func shrunkFailure(t *testing.T) (explore.File, story.Story) {
 	t.Helper()
 	reports, err := explore.Campaign{
 		Scenarios: []explore.Scenario{{Name: "stale", Body: bodyOf(edits{})}}, Base: 1, Seeds: 5000,
@@ -96,7 +96,7 @@ func replayed(t *testing.T, file explore.File, e edits) explore.Answer {
 }
 
 func TestFailureIsShrunkToTheOneStallThatMatters(t *testing.T) {
-	file, described := recorded(t)
+	file, described := shrunkFailure(t)
 	require.Len(t, file.Choices, 1)
 	require.Contains(t, file.Choices, "stall g1#0/push 2")
 	assert.Zero(t, file.Unverified)
@@ -110,7 +110,7 @@ seed \d+ \(run \d+ from base 1\), strategy random, shrunk from \d+ non-default c
 }
 
 func TestFailureSurvivesAnEditElsewhere(t *testing.T) {
-	file, _ := recorded(t)
+	file, _ := shrunkFailure(t)
 	assert.Equal(t, explore.Identical, replayed(t, file, edits{}).Verdict)
 	answer := replayed(t, file, edits{noise: true})
 	assert.Equal(t, explore.SameFailure, answer.Verdict)
@@ -120,7 +120,7 @@ func TestFailureSurvivesAnEditElsewhere(t *testing.T) {
 }
 
 func TestReplayReportsItsDivergenceAfterARelevantEdit(t *testing.T) {
-	file, _ := recorded(t)
+	file, _ := shrunkFailure(t)
 	fixed := replayed(t, file, edits{fixes: true})
 	assert.Equal(t, explore.Gone, fixed.Verdict)
 	assert.Regexp(t, `^replayed: gone, and \d+ similar schedules pass, too$`, fixed.Explain(file))
@@ -134,7 +134,7 @@ func TestReplayReportsItsDivergenceAfterARelevantEdit(t *testing.T) {
 }
 
 func TestTheDecisiveStepIsTheStepThatDrawsTheStall(t *testing.T) {
-	file, _ := recorded(t)
+	file, _ := shrunkFailure(t)
 	answer := replayed(t, file, edits{})
 	// Decided finds the steps at which the run became likely to fail. Before and After count the failing reruns from
 	// just before and just after such a step.
@@ -150,7 +150,7 @@ func TestTheDecisiveStepIsTheStepThatDrawsTheStall(t *testing.T) {
 }
 
 func TestOnlyAnIdenticalReplayReportsWhichChoicesMatter(t *testing.T) {
-	file, _ := recorded(t)
+	file, _ := shrunkFailure(t)
 	answer := replayed(t, file, edits{})
 	described := story.OfReplay(file, answer, "").Text()
 	assert.Contains(t, described, " choices matters; ")

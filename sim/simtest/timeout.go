@@ -25,9 +25,9 @@ func searchContext(t testing.TB) (context.Context, context.CancelFunc) {
 	return context.WithDeadlineCause(t.Context(), end, errTimeout)
 }
 
-// cutShort describes a search that ended early because of go test -timeout: it ran fewer schedules than it was asked
-// for. It returns nil for any other search.
-func cutShort(ctx context.Context, ran, wanted int) []string {
+// timeoutFailures describes a search that ended early because of go test -timeout: it ran fewer schedules than it was
+// asked for. It returns nil for any other search.
+func timeoutFailures(ctx context.Context, ran, wanted int) []string {
 	if !errors.Is(context.Cause(ctx), errTimeout) || ran >= wanted {
 		return nil
 	}

@@ -28,7 +28,7 @@ func TestOnlyATimeoutCutsASearchShort(t *testing.T) {
 		{"too few ran", ended(errTimeout), 7, 100, []string{"7 of 100 schedules ran, and none failed, until the " +
 			"time of go test -timeout was nearly over: run fewer (-sim.seeds, Options.For), or raise -timeout\n"}},
 	} {
-		require.Equal(t, search.want, cutShort(search.ctx, search.ran, search.wanted), search.name)
+		require.Equal(t, search.want, timeoutFailures(search.ctx, search.ran, search.wanted), search.name)
 	}
 }
 

@@ -22,9 +22,9 @@ func rerunRequest(t *testing.T) (explore.RerunRequest, bool) {
 	return request, is
 }
 
-// serve reruns the seeds of a request if it is for this scenario. It then ends the process, because the rest of the
-// test expects the results of a search.
-func serve(t *testing.T, request explore.RerunRequest, scenario explore.Scenario) {
+// serveRerun reruns the seeds of a request if it is for this scenario. It then ends the process, because the rest of
+// the test expects the results of a search.
+func serveRerun(t *testing.T, request explore.RerunRequest, scenario explore.Scenario) {
 	t.Helper()
 	if request.Scenario != scenario.Name {
 		return
@@ -59,9 +59,9 @@ var searchedBefore sync.Map
 // maxElsewhere is how long another process may take to repeat a failing seed.
 const maxElsewhere = time.Minute
 
-// confirmElsewhere runs the first failing seed of a scenario in a new process, and describes it if the trace differs.
-// A failure that depends on what earlier runs have left in a package variable repeats in this process only.
-func (s *suite) confirmElsewhere(t *testing.T, m *member) []string {
+// confirmInNewProcess runs the first failing seed of a scenario in a new process, and describes it if the trace
+// differs. A failure that depends on what earlier runs have left in a package variable repeats in this process only.
+func (s *suite) confirmInNewProcess(t *testing.T, m *member) []string {
 	t.Helper()
 	r, strategy := m.report, s.strategy(t)
 	// Confirm only the first search of this scenario in this test: the other process reruns the first search that it

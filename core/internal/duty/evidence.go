@@ -78,10 +78,10 @@ var claimTexts = [claimCount]string{
 
 // Claims is what the traffic has shown about one subject: a process, a job, a share or an attempt.
 type Claims struct {
-	values  [claimCount]int64
-	calls   []wire.Message // the subject's requests that wait for the node's response
-	changes int            // see Activity
-	isUsed  bool           // a message or a belief has named the peer since the last sweep
+	values   [claimCount]int64
+	calls    []wire.Message // the subject's requests that wait for the node's response
+	activity int            // see Activity
+	isUsed   bool           // a message or a belief has named the peer since the last sweep
 
 	stream stats.Stream // the subject, unless that is a process
 	next   *Claims      // a lookup cache: the claims that were looked up right after these, the last time
@@ -94,17 +94,17 @@ func (c *Claims) Value(claim Claim) int64 { return c.values[claim] }
 func (c *Claims) Has(claim Claim) bool { return c.values[claim] != 0 }
 
 // Activity returns a number that grows with each message that sends or requests entries, or raises a claim.
-func (c *Claims) Activity() int { return c.changes }
+func (c *Claims) Activity() int { return c.activity }
 
 // Raise records that the traffic has shown a value.
 func (c *Claims) Raise(claim Claim, value int64) {
 	if value > c.values[claim] {
 		c.values[claim] = value
-		c.changes++
+		c.activity++
 	}
 }
 
-func (c *Claims) show(claim Claim, isTrue bool) {
+func (c *Claims) prove(claim Claim, isTrue bool) {
 	if isTrue {
 		c.Raise(claim, 1)
 	}

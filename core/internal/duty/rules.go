@@ -36,14 +36,14 @@ func NewRules(ctx context.Context, env core.Env, wake core.Signal) *Rules {
 // Fail fails the run for a broken invariant. The name identifies the failure, so it must be constant. A core.Instant
 // among the values is printed relative to the present time, such as "now+1.5s".
 func (r *Rules) Fail(name, format string, values ...any) {
-	r.relate(values)
+	r.makeRelative(values)
 	r.Rules.(simulator).FailRule("", name, fmt.Sprintf(format, values...))
 }
 
 // FailAs is like Fail, with an explicit failure key. A rule that replaces an invariant of an earlier release passes the
 // key of that invariant, so that stored failure files still replay.
 func (r *Rules) FailAs(key, name, format string, values ...any) {
-	r.relate(values)
+	r.makeRelative(values)
 	r.Rules.(simulator).FailRule(key, name, fmt.Sprintf(format, values...))
 }
 
@@ -56,8 +56,8 @@ func (r *Rules) AssertWakesBy(at core.Instant, name, subject string) {
 	}
 }
 
-// relate replaces each instant with its distance from now, because the origin of a node's clock means nothing.
-func (r *Rules) relate(values []any) {
+// makeRelative replaces each instant with its distance from now, because the origin of a node's clock means nothing.
+func (r *Rules) makeRelative(values []any) {
 	now := r.clock.Now()
 	for i, value := range values {
 		switch at, is := value.(core.Instant); {

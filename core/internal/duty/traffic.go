@@ -13,7 +13,7 @@ import (
 
 // This file derives Evidence from the messages that a node sends and receives. Each message proves some claims, such as
 // "this peer is leaving"; claimTexts says what each claim means. Claims.Raise records a claim's highest value so far,
-// and Claims.show records that a claim is true. e.Leader has the claims about the node above this one: the gate of a
+// and Claims.prove records that a claim is true. e.Leader has the claims about the node above this one: the gate of a
 // manager, or the manager of a worker. The beliefs of the node's role (its gate, manager or worker) are checked against
 // this evidence, so this file reads no state of the role.
 
@@ -49,27 +49,27 @@ func (e *Evidence) received(request wire.Message) {
 	case *protocol.Relay:
 		e.Peer(in.Boot).Raise(Heard, int64(e.clock.Now()))
 	case *protocol.ManagerHeartbeat:
-		e.Peer(in.Boot).show(Leaving, in.Leaving)
+		e.Peer(in.Boot).prove(Leaving, in.Leaving)
 	case *protocol.WorkerHello:
-		e.Peer(in.Incarnation).show(Leaving, in.Leaving)
+		e.Peer(in.Incarnation).prove(Leaving, in.Leaving)
 		e.receivedOrders(in.Stops)
 	case *protocol.WorkerHeartbeat:
-		e.Peer(in.Incarnation).show(Leaving, in.Leaving)
+		e.Peer(in.Incarnation).prove(Leaving, in.Leaving)
 	case *protocol.Ended:
-		e.Attempt(in.Stream).show(Ended, true)
-		e.Peer(in.Incarnation).show(Leaving, in.State == protocol.EndLeft)
+		e.Attempt(in.Stream).prove(Ended, true)
+		e.Peer(in.Incarnation).prove(Leaving, in.State == protocol.EndLeft)
 	case *stops.Request:
 		e.receivedOrders(in.Orders)
 	case *stops.List:
 		e.receivedOrders(in)
 	case *protocol.Stop:
-		e.Job(in.Job).show(Stopped, true)
+		e.Job(in.Job).prove(Stopped, true)
 	case *protocol.Run:
-		e.Attempt(in.Stream).show(Stopped, in.GivenUp)
+		e.Attempt(in.Stream).prove(Stopped, in.GivenUp)
 	case *protocol.JobEnd:
-		e.Job(in.Job).show(Cancelled, in.State == protocol.JobCancelled)
+		e.Job(in.Job).prove(Cancelled, in.State == protocol.JobCancelled)
 	case *protocol.Open:
-		e.Share(in.Job, in.Workflow).show(Opened, true)
+		e.Share(in.Job, in.Workflow).prove(Opened, true)
 		e.Share(in.Job, in.Workflow).Raise(Changes, int64(len(in.Changes)))
 	case *protocol.Dispatch:
 		e.Share(in.Job, in.Workflow.Name).Raise(Changes, int64(len(in.Workflow.Plan.Changes)))
@@ -79,7 +79,7 @@ func (e *Evidence) received(request wire.Message) {
 		for i := range in.Entries {
 			entry := &in.Entries[i]
 			e.Attempt(entry.Stream).Raise(Window, entry.K) // K is the index of the entry's window.
-			e.Attempt(entry.Stream).show(LastEntry, entry.Final)
+			e.Attempt(entry.Stream).prove(LastEntry, entry.Final)
 		}
 	case *protocol.Marks:
 		for i := range in.Marks {
@@ -103,12 +103,12 @@ func (e *Evidence) receivedAdoption(in *protocol.Adopt) {
 	for i := range in.Shares {
 		s := &in.Shares[i]
 		share := e.Share(in.Job, s.Workflow.Name)
-		share.show(Opened, len(s.Attempts) > 0)
+		share.prove(Opened, len(s.Attempts) > 0)
 		share.Raise(Changes, int64(len(s.Workflow.Plan.Changes)))
 		stream := stats.Stream{Job: in.Job, Workflow: s.Workflow.Name}
 		for _, a := range s.Attempts {
 			stream.Shard, stream.Attempt = a.Attempt.Shard, a.Attempt.Attempt
-			e.Attempt(stream).show(HasAllEntries, a.Final)
+			e.Attempt(stream).prove(HasAllEntries, a.Final)
 		}
 	}
 }
@@ -116,10 +116,10 @@ func (e *Evidence) receivedAdoption(in *protocol.Adopt) {
 func (e *Evidence) receivedMark(m *protocol.Mark) {
 	c := e.Attempt(m.Stream)
 	c.Raise(HasEntry, int64(m.Durable))
-	c.show(HasAllEntries, m.Ended)
-	c.show(Closed, m.Closed)
+	c.prove(HasAllEntries, m.Ended)
+	c.prove(Closed, m.Closed)
 	if m.Want > 0 { // The gate asks for entries to be sent again.
-		c.changes++
+		c.activity++
 	}
 }
 
@@ -147,7 +147,7 @@ func (e *Evidence) notified(m wire.Message, err error) {
 	if report, is := m.(*protocol.Report); is {
 		for i := range report.Entries {
 			c := e.Attempt(report.Entries[i].Stream)
-			c.changes++
+			c.activity++
 			if !errors.Is(err, core.ErrDefinite) { // after a definite error, the entry's number is reused
 				c.Raise(Sent, int64(report.Entries[i].N)) // N is the number of the entry.
 			}
@@ -160,7 +160,7 @@ func (e *Evidence) returned(c Call) {
 	// A heartbeat counts as announcing the shutdown even without a response: an unreachable gate must not delay a
 	// shutdown.
 	if in, is := c.Request.(*protocol.ManagerHeartbeat); is {
-		e.Leader.show(ToldOfShutdown, in.Leaving)
+		e.Leader.prove(ToldOfShutdown, in.Leaving)
 	}
 	if !c.Answered() {
 		return
@@ -185,7 +185,7 @@ func (e *Evidence) returned(c Call) {
 	case *protocol.Result:
 		e.Share(in.Job, in.Workflow).Raise(HasResult, int64(in.Count))
 	case *protocol.CloseStream:
-		e.Attempt(in.Stream).show(HasAllEntries, true)
+		e.Attempt(in.Stream).prove(HasAllEntries, true)
 	case *protocol.NextAttempt:
 		if plan := c.Reply.(*protocol.NextOpened).Plan; plan != nil {
 			e.Share(in.Stream.Job, in.Stream.Workflow).Raise(Changes, int64(len(plan.Changes)))
@@ -210,7 +210,7 @@ func (e *Evidence) managerResponded(c Call, isLeaving bool) {
 	}
 	e.gateBoot, e.term = reply.GateBoot, reply.Term
 	e.Leader.Raise(Acknowledged, int64(c.Sent))
-	e.Leader.show(Dismissed, isLeaving && !reply.Assigned) // Assigned: the worker still has allocated cores.
+	e.Leader.prove(Dismissed, isLeaving && !reply.Assigned) // Assigned: the worker still has allocated cores.
 	if reply.NoGate {
 		e.Leader.Raise(WithoutGate, int64(c.Sent))
 	}
@@ -221,10 +221,10 @@ func (e *Evidence) runReturned(c Call, in *protocol.Run) {
 	if c.Err == nil && !claims.Has(Accepted) {
 		e.accepted = append(e.accepted, acceptedRun{claims, in.Stream.Job, c.To, e.clock.Now()})
 	}
-	claims.show(Asked, true)
-	claims.show(Accepted, c.Err == nil)
+	claims.prove(Asked, true)
+	claims.prove(Accepted, c.Err == nil)
 	claims.Raise(HasDeadline, int64(c.Sent.Add(in.Deadline)))
 	claims.Raise(HasChanges, int64(len(in.Plan.Changes)))
-	claims.show(Ended, how.Ended)
-	e.Peer(in.Incarnation).show(Leaving, how.Ended && how.State == protocol.EndLeft)
+	claims.prove(Ended, how.Ended)
+	e.Peer(in.Incarnation).prove(Leaving, how.Ended && how.State == protocol.EndLeft)
 }

@@ -4,6 +4,6 @@
 // CloseStream has no field for that: its field Stopped is also set for attempts that never ran. So the prefix of Reason
 // is a frozen part of the wire protocol.
 //
-// The manager writes the prefix with the function Reason, and the gate detects it with IsReason. The rest of the text
-// is for people, and its wording may change.
+// The manager writes the prefix with the function Reason, and the gate detects it with IsHandoverReason. The rest of
+// the text is for people, and its wording may change.
 package handover

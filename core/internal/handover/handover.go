@@ -9,5 +9,5 @@ const prefix = "its worker stopped it: "
 // Reason returns the reason for closing an attempt that its worker has handed over.
 func Reason(detail string) string { return prefix + detail }
 
-// IsReason reports whether reason is a result of Reason.
-func IsReason(reason string) bool { return strings.HasPrefix(reason, prefix) }
+// IsHandoverReason reports whether reason is a result of Reason.
+func IsHandoverReason(reason string) bool { return strings.HasPrefix(reason, prefix) }

@@ -88,9 +88,9 @@ func Counts(counters []role.Counter) map[string]int {
 // maxPolls is how often in a row a task may sleep for at most a millisecond without being notified.
 const maxPolls = 20
 
-// Waste returns an error if the node has polled instead of sleeping until it has work, or has left the context of a
-// timeout uncancelled for a second after its end. now is the time of the clock that Wrap was given.
-func (r *Recorder) Waste(now time.Duration) error {
+// CheckNoWaste returns an error if the node has polled instead of sleeping until it has work, or has left the context
+// of a timeout uncancelled for a second after its end. now is the time of the clock that Wrap was given.
+func (r *Recorder) CheckNoWaste(now time.Duration) error {
 	if r.polls > maxPolls {
 		return fmt.Errorf("a task has polled %d times in a row", r.polls)
 	}

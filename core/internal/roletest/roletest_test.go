@@ -36,7 +36,7 @@ func TestRecorderReportsPollingAndUncancelledTimeouts(t *testing.T) {
 		w := sim.NewWorld(sim.Config{})
 		w.Workload(w.AddNode("n", func(core.Env) {}), "task", func(env core.Env) { c.task(recorder.Wrap(env, w.Now)) })
 		require.Nil(t, w.Run())
-		if err := recorder.Waste(time.Minute); c.want == "" {
+		if err := recorder.CheckNoWaste(time.Minute); c.want == "" {
 			require.NoError(t, err)
 		} else {
 			require.ErrorContains(t, err, c.want)

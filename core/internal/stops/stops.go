@@ -86,8 +86,8 @@ func (o Order) IsOfGate(manager core.Endpoint) bool {
 	return ok && signer.Role == "gate"
 }
 
-// Binds reports whether the order's client may cancel a job of an owner. The owner is nil if it is not known.
-func (o Order) Binds(of *Owner) bool {
+// AppliesTo reports whether the order's client may cancel a job of an owner. The owner is nil if it is not known.
+func (o Order) AppliesTo(of *Owner) bool {
 	return o.Permitted ||
 		of != nil && (of.Client == "" || of.Client == o.By.Client || of.Group != "" && of.Group == o.By.Group)
 }
@@ -151,7 +151,7 @@ func (l *List) Without(drop func(Order) bool) *List {
 
 // Stops reports whether the list has an order that binds a job.
 func (l *List) Stops(job string, of *Owner) bool {
-	return slices.ContainsFunc(l.All(), func(o Order) bool { return o.Job == job && o.Binds(of) })
+	return slices.ContainsFunc(l.All(), func(o Order) bool { return o.Job == job && o.AppliesTo(of) })
 }
 
 // Request has what a manager tells every gate, whether or not it leads.

@@ -28,6 +28,6 @@ func TestAClientDisplacesOnlyItsOwnOrders(t *testing.T) {
 // An order is Permitted if a gate has found that its client may cancel the job. Binds(nil) asks whether the order
 // applies to a job whose owner is not known.
 func TestAJobWithoutAKnownOwnerNeedsAPermittedOrder(t *testing.T) {
-	require.False(t, Order{By: Owner{Client: "ann"}}.Binds(nil))
-	require.True(t, Order{Permitted: true}.Binds(nil))
+	require.False(t, Order{By: Owner{Client: "ann"}}.AppliesTo(nil))
+	require.True(t, Order{Permitted: true}.AppliesTo(nil))
 }

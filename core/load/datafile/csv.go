@@ -25,7 +25,7 @@ func parseCSV(text string, options Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	file, found := &File{Columns: l.columns, HasTitles: l.hasTitles}, make(decimals, len(l.columns))
+	file, found := &File{Columns: l.columns, HasTitles: l.hasTitles}, make(decimalCommas, len(l.columns))
 	file.Rows = make([][]string, 0, len(body))
 	for _, r := range body {
 		values, err := l.values(r)
@@ -40,7 +40,7 @@ func parseCSV(text string, options Options) (*File, error) {
 	for i, commas := range found {
 		for _, values := range file.Rows {
 			if commas > 0 {
-				values[i] = withPoint(values[i])
+				values[i] = withDecimalPoint(values[i])
 			}
 		}
 	}
@@ -70,7 +70,7 @@ func findTable(text string, options Options) (l layout, body []row, err error) {
 	if separator == noSeparator && options.Separator == 0 {
 		separator, all = belowNotes(text, skipped, all, options.Columns)
 	}
-	l, body, err = titled(all, options.Columns)
+	l, body, err = splitTitleRow(all, options.Columns)
 	l.separator = separator
 	if err == nil && options.Warn != nil && beginsWithUnits(body) {
 		options.Warn(&Error{Line: body[0].line, Text: "this row is sent as data, but has text where all others have " +
@@ -88,7 +88,7 @@ func findTable(text string, options Options) (l layout, body []row, err error) {
 // column. named has the column names that the user has given.
 func belowNotes(text string, skipped int, single []row, named []string) (rune, []row) {
 	sample := text
-	if lines := strings.SplitAfterN(text, "\n", 5*maxNotes); len(lines) == 5*maxNotes {
+	if lines := strings.SplitAfterN(text, "\n", 5*maxRowsAboveTitle); len(lines) == 5*maxRowsAboveTitle {
 		sample = strings.Join(lines[:len(lines)-1], "")
 	}
 	for _, separator := range separators {

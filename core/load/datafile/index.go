@@ -76,7 +76,7 @@ type indexer struct {
 	block    int // minimum size of a block, in bytes
 	table    rows.Table
 	layout   layout          // the layout of a CSV file
-	decimals decimals        // finds the CSV columns with decimal commas
+	decimals decimalCommas   // finds the CSV columns with decimal commas
 	isText   map[string]bool // for each column of a JSON file, whether any value is a string
 	lines    int             // number of lines before the current block
 }
@@ -122,7 +122,7 @@ func (x *indexer) readHead(file io.Reader) error {
 	if len(body) == 0 {
 		return errorAt(0, "it has no rows below the names of its columns")
 	}
-	x.layout, x.decimals, x.lines = l, make(decimals, len(l.columns)), body[0].line-1
+	x.layout, x.decimals, x.lines = l, make(decimalCommas, len(l.columns)), body[0].line-1
 	for range x.lines {
 		x.table.File.Start += uint64(bytes.IndexByte(data[x.table.File.Start:], '\n') + 1)
 	}
@@ -250,7 +250,7 @@ func (x *indexer) finish() (rows.Table, error) {
 	file := &x.table.File
 	file.Separator, file.Width = uint64(x.layout.separator), uint64(x.layout.width)
 	// File.Places has the index of each column's value in a row. File.Commas lists the columns with decimal commas.
-	for _, place := range x.layout.kept {
+	for _, place := range x.layout.valueIndexes {
 		file.Places = append(file.Places, uint64(place))
 	}
 	for i, commas := range x.decimals {

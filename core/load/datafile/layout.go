@@ -11,19 +11,19 @@ type layout struct {
 	separator rune
 	columns   []string
 	hasTitles bool // the file's title row has named the columns
-	// kept has, for each column, the index of its value in a row. Columns of the file with neither a name nor values
-	// are left out. nil keeps all columns.
-	kept  []int
-	width int // the number of columns in the title row, including those left out; 0 if kept is nil
+	// valueIndexes has, for each column, the index of its value in a row. Columns of the file with neither a name nor
+	// values are left out. nil keeps all columns.
+	valueIndexes []int
+	width        int // the number of columns in the title row, including those left out; 0 if kept is nil
 }
 
 // values returns the values of a row, one for every column. They may share memory with the row.
 func (l layout) values(r row) ([]string, error) {
-	if len(l.kept) == l.width && len(r.values) == len(l.columns) {
+	if len(l.valueIndexes) == l.width && len(r.values) == len(l.columns) {
 		return r.values, nil
 	}
 	values := make([]string, len(l.columns)) // spreadsheets may leave out empty values at the end
-	if len(l.kept) == l.width {
+	if len(l.valueIndexes) == l.width {
 		if surplus := r.values[min(len(r.values), len(values)):]; !blank(surplus) {
 			return nil, errorAt(r.line, "%d values for %d columns: put a value that contains %q between quotes",
 				len(r.values), len(values), separatorOf(l.separator))
@@ -32,7 +32,7 @@ func (l layout) values(r row) ([]string, error) {
 		return values, nil
 	}
 	for i, value := range r.values {
-		if column := slices.Index(l.kept, i); column >= 0 {
+		if column := slices.Index(l.valueIndexes, i); column >= 0 {
 			values[column] = value
 		} else if strings.TrimSpace(value) != "" {
 			return nil, errorAt(r.line, "value %d belongs to a column without a name: name it in the first row, or "+
@@ -54,11 +54,11 @@ var (
 // thousands is the pattern of an integer, with or without thousands separators.
 const thousands = `[+-]?([0-9]+|[0-9]{1,3}([. \x{a0}\x{202f}][0-9]{3})+)`
 
-// decimals finds the numeric columns that use a decimal comma. For each column it has the number of values with a
+// decimalCommas finds the numeric columns that use a decimal comma. For each column it has the number of values with a
 // decimal comma, or -1 if the column has a value that is not a number.
-type decimals []int
+type decimalCommas []int
 
-func (d decimals) add(values []string) {
+func (d decimalCommas) add(values []string) {
 	for i, v := range values {
 		switch {
 		case d[i] < 0 || v == "":
@@ -70,7 +70,7 @@ func (d decimals) add(values []string) {
 	}
 }
 
-// withPoint writes 1.234,50 and 1 234,50 as 1234.50.
-func withPoint(number string) string {
+// withDecimalPoint writes 1.234,50 and 1 234,50 as 1234.50.
+func withDecimalPoint(number string) string {
 	return strings.Replace(withoutThousands.Replace(number), ",", ".", 1)
 }

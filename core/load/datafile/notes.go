@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// maxNotes is how many rows at the top of a data file are searched for the header row.
-const maxNotes = 20
+// maxRowsAboveTitle is how many rows at the top of a data file are searched for the header row.
+const maxRowsAboveTitle = 20
 
 // notesAbove returns how many rows stand above the header row: a title, notes, or units. Such rows have values in few
 // columns, and the header is the first row that has a value in every column. certain is false if that row could as well
 // be the first row of data, below a header that lacks some names.
 func notesAbove(all []row) (n int, certain bool) {
-	for n := range all[:min(len(all)-1, maxNotes)] {
+	for n := range all[:min(len(all)-1, maxRowsAboveTitle)] {
 		if namesAll(all[n:]) {
 			return n, n == 0 || isSetApart(all, n)
 		}

@@ -103,7 +103,7 @@ func newIndexed(table *rows.Table, file *os.File) (*indexed, error) {
 	}}
 	// File.Places has the index of each column's value in a row.
 	for _, place := range table.File.Places {
-		x.layout.kept = append(x.layout.kept, int(place))
+		x.layout.valueIndexes = append(x.layout.valueIndexes, int(place))
 	}
 	row, offset := uint64(0), table.File.Start
 	for index := table.Packed; len(index) > 0; { // Packed has the size, row count and checksum of each block.
@@ -172,7 +172,7 @@ func (x *indexed) read(b block) ([][]string, error) {
 		}
 		for _, column := range x.table.File.Commas { // the columns whose numbers have decimal commas
 			if column < uint64(len(out[i])) {
-				out[i][column] = withPoint(out[i][column])
+				out[i][column] = withDecimalPoint(out[i][column])
 			}
 		}
 	}

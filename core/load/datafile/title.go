@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// titled finds the title row, which has the names of the columns. It returns the names and the positions of their
-// values, and the rows below the title row. If the user has named the columns, the file needs no title row.
-func titled(all []row, named []string) (l layout, below []row, err error) {
+// splitTitleRow finds the title row, which has the names of the columns. It returns the names and the positions of
+// their values, and the rows below the title row. If the user has named the columns, the file needs no title row.
+func splitTitleRow(all []row, named []string) (l layout, below []row, err error) {
 	if len(all) == 0 {
 		return l, nil, errorAt(0, "it has only empty rows")
 	}
@@ -37,7 +37,7 @@ func titled(all []row, named []string) (l layout, below []row, err error) {
 	l.hasTitles, l.width = true, width
 	for i, name := range columns {
 		if name != "" {
-			l.columns, l.kept = append(l.columns, name), append(l.kept, i)
+			l.columns, l.valueIndexes = append(l.columns, name), append(l.valueIndexes, i)
 		}
 	}
 	return l, all[1:], nil
@@ -45,7 +45,7 @@ func titled(all []row, named []string) (l layout, below []row, err error) {
 
 // titleRow returns the row that has the names of the columns, or -1.
 func titleRow(all []row, names []string) int {
-	return slices.IndexFunc(all[:min(len(all), maxNotes)], func(r row) bool { return same(r.values, names) })
+	return slices.IndexFunc(all[:min(len(all), maxRowsAboveTitle)], func(r row) bool { return same(r.values, names) })
 }
 
 // same reports whether a row has exactly these names, ignoring case, spaces and empty cells at its end.

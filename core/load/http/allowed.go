@@ -19,12 +19,12 @@ import (
 // checked after its name was resolved, and before anything is sent to it: a refusal is a *targets.NotAllowedError. If
 // rules is nil, it connects to any target. Connections on "tcp" are spread over the addresses of a name.
 func DialAllowed(rules *targets.Rules) func(ctx context.Context, network, address string) (net.Conn, error) {
-	return dialSpread(rules, netdial.Lookup, nil)
+	return newSpreadingDialer(rules, netdial.Lookup, nil)
 }
 
-// dialSpread is like DialAllowed, but also takes the resolver, and a function that is called with each address that is
-// skipped because connecting to it has failed.
-func dialSpread(
+// newSpreadingDialer is like DialAllowed, but also takes the resolver, and a function that is called with each address
+// that is skipped because connecting to it has failed.
+func newSpreadingDialer(
 	rules *targets.Rules, lookup func(context.Context, string) ([]string, error), skipped func(string, error),
 ) dialer {
 	spread := &netdial.Dialer{Skipped: skipped}
@@ -57,9 +57,9 @@ func dialSpread(
 // maxLogged is the most dead addresses that a client logs. An address of a target is dead if connecting to it failed.
 const maxLogged = 64
 
-// logSkipped returns a function that logs each dead address of a target once. Requests use the other addresses and
-// succeed, so only the log shows a dead address.
-func logSkipped(log func() *slog.Logger) func(address string, cause error) {
+// logDeadAddresses returns a function that logs each dead address of a target once. Requests use the other addresses
+// and succeed, so only the log shows a dead address.
+func logDeadAddresses(log func() *slog.Logger) func(address string, cause error) {
 	var mu sync.Mutex // guards logged
 	logged := map[string]bool{}
 	return func(address string, cause error) {
@@ -88,9 +88,9 @@ func (c *Client) dialOrigin(ctx context.Context, o *origin, to *stats.Phases) (n
 	return c.dialTCP(ctx, o.connectTo, to)
 }
 
-// errUnchecked means that the worker cannot resolve a host behind a proxy, and so cannot check it against the allowed
-// targets.
-var errUnchecked = errors.New("the worker cannot look up the target, and so not check whether it is allowed")
+// errTargetUnchecked means that the worker cannot resolve a host behind a proxy, and so cannot check it against the
+// allowed targets.
+var errTargetUnchecked = errors.New("the worker cannot look up the target, and so not check whether it is allowed")
 
 // checkBehindProxy returns an error unless all addresses of a host are allowed: the proxy may take any of them.
 func checkBehindProxy(ctx context.Context, rules *targets.Rules, address string) error {
@@ -100,7 +100,7 @@ func checkBehindProxy(ctx context.Context, rules *targets.Rules, address string)
 	}
 	addresses, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil || len(addresses) == 0 {
-		return errors.Join(errUnchecked, err)
+		return errors.Join(errTargetUnchecked, err)
 	}
 	for _, address := range addresses {
 		if err := rules.Check(host, address.Unmap()); err != nil {

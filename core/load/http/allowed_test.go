@@ -44,14 +44,14 @@ func TestNothingIsSentToATargetThatIsNotAllowed(t *testing.T) {
 	url, connections := serveCounted(t)
 	e, err := New(onlyTargets(t, "::1"))
 	require.NoError(t, err)
-	b := &book{}
+	b := &callRecorder{}
 	var refused *targets.NotAllowedError
-	require.ErrorAs(t, e.Run(t.Context(), newMachine(), assignment(url, 100, 100*time.Millisecond), b), &refused)
+	require.ErrorAs(t, e.Run(t.Context(), newRealTimeHost(), assignment(url, 100, 100*time.Millisecond), b), &refused)
 	require.Empty(t, b.samples)
 
 	// If a request's host is only known when it is sent, as in a step or a redirect, the request is refused at that
 	// time.
-	c, err := NewClient(t.Context(), newMachine(), onlyTargets(t, "::1"))
+	c, err := NewClient(t.Context(), newRealTimeHost(), onlyTargets(t, "::1"))
 	require.NoError(t, err)
 	defer c.Close()
 	r, err := NewRequest(assignment(url, 1, time.Second).Target)
@@ -68,8 +68,8 @@ func TestAnAllowedTargetIsReached(t *testing.T) {
 		e, err := New(onlyTargets(t, list...))
 		require.NoError(t, err)
 		connections.Store(0)
-		b := &book{}
-		require.NoError(t, e.Run(t.Context(), newMachine(), assignment(url, 100, 50*time.Millisecond), b))
+		b := &callRecorder{}
+		require.NoError(t, e.Run(t.Context(), newRealTimeHost(), assignment(url, 100, 50*time.Millisecond), b))
 		require.Equal(t, [5]int{5}, b.outcomes()) // five requests were OK
 		require.Positive(t, connections.Load())
 	}
@@ -79,7 +79,7 @@ func TestAHostNameIsAllowedIfItsAddressesAre(t *testing.T) {
 	r, err := NewRequest(assignment("http://localhost:1/", 1, time.Second).Target)
 	require.NoError(t, err)
 	for allowed, list := range map[bool][]string{true: {"127.0.0.1", "::1"}, false: {"10.0.0.0/8"}} {
-		c, err := NewClient(t.Context(), newMachine(), onlyTargets(t, list...))
+		c, err := NewClient(t.Context(), newRealTimeHost(), onlyTargets(t, list...))
 		require.NoError(t, err)
 		require.Equal(t, allowed, c.CheckTarget(t.Context(), r) == nil)
 		c.Close()
@@ -98,7 +98,7 @@ func TestAJobsAllowedTargetsApplyToProxiesAndRedirects(t *testing.T) {
 		"redirect":       {URL: own, Redirects: 1, RedirectHosts: []string{"127.0.0.1"}},
 	} {
 		target.Method, target.Timeout, target.Allowed = "GET", time.Minute, []string{"localhost"}
-		c, err := NewClientFor(t.Context(), newMachine(), Config{}, load.Assignment{Target: target})
+		c, err := NewClientFor(t.Context(), newRealTimeHost(), Config{}, load.Assignment{Target: target})
 		require.NoError(t, err)
 		r, err := NewRequest(target)
 		require.NoError(t, err)
@@ -118,7 +118,7 @@ func TestConnectionsAreSpreadAndADeadAddressIsLogged(t *testing.T) {
 		defer listener.Close()
 		addresses = append(addresses, listener.Addr().String())
 	}
-	dial := dialSpread(nil, func(context.Context, string) ([]string, error) { return addresses, nil }, nil)
+	dial := newSpreadingDialer(nil, func(context.Context, string) ([]string, error) { return addresses, nil }, nil)
 	reached := map[string]bool{}
 	for i := 0; i < 20 && len(reached) < 2; i++ {
 		socket, err := dial(t.Context(), "tcp", "shop:80")
@@ -129,7 +129,7 @@ func TestConnectionsAreSpreadAndADeadAddressIsLogged(t *testing.T) {
 	require.Len(t, reached, 2)
 
 	var log strings.Builder
-	skipped := logSkipped(func() *slog.Logger { return slog.New(slog.NewTextHandler(&log, nil)) })
+	skipped := logDeadAddresses(func() *slog.Logger { return slog.New(slog.NewTextHandler(&log, nil)) })
 	skipped("a:80", syscall.EMFILE)
 	skipped("b:80", syscall.ECONNREFUSED)
 	skipped("b:80", syscall.ECONNREFUSED)

@@ -26,7 +26,7 @@ func BenchmarkPacing(b *testing.B) {
 			var sum stats.Tally
 			for b.Loop() {
 				var tally load.Tally
-				m := newMachine()
+				m := newRealTimeHost()
 				a := assignment("http://target/", rate, time.Second)
 				require.NoError(b, arrivals.Run(b.Context(), m, a, &tally, func(arrival arrivals.Arrival) {
 					now := m.Now()
@@ -74,11 +74,11 @@ func BenchmarkRate(b *testing.B) {
 		require.NoError(b, err)
 		ctx, abandon := context.WithCancel(b.Context())
 		defer abandon()
-		c, err := NewClient(ctx, newMachine(), Config{})
+		c, err := NewClient(ctx, newRealTimeHost(), Config{})
 		require.NoError(b, err)
 		defer c.Close()
 		var tally load.Tally
-		s := sender{client: c, request: r, to: &tally, requests: &tally, explains: &tally}
+		s := sender{client: c, request: r, to: &tally, requests: &tally, exchangesTo: &tally}
 		loop(b, func() func(arrivals.Arrival) { return s.send })
 		var all stats.Tally
 		tally.Drain(&all)

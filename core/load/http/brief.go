@@ -10,17 +10,17 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// brief has the raw bytes of a simple HTTP/1.1 response that the fast path, takeBrief, has read.
-type brief struct {
+// fastResponse has the raw bytes of a simple HTTP/1.1 response that the fast path, takeBrief, has read.
+type fastResponse struct {
 	status    int
 	text      []byte // valid until the next read of the connection
 	head      int    // the length of what comes before the body
 	isEncoded bool   // the response has a Content-Encoding
 }
 
-// keepIn copies the body and the raw header into got. The header is parsed only when it is needed: see
+// copyInto copies the body and the raw header into got. The header is parsed only when it is needed: see
 // Answer.parseHeader.
-func (b *brief) keepIn(got *Answer) {
+func (b *fastResponse) copyInto(got *Answer) {
 	text := bytes.Clone(b.text)
 	got.head, got.Body, got.Whole = text[:b.head], text[b.head:], true // Whole: the body is not truncated
 	if b.isEncoded {
@@ -38,15 +38,15 @@ func (a *Answer) parseHeader() {
 	}
 }
 
-// takeBrief is the fast path for a plain response that the reader has buffered completely: a final status that is no
+// readFast is the fast path for a plain response that the reader has buffered completely: a final status that is no
 // redirect, no cookies, and a body of less than limit bytes with a stated length, on a connection that stays open. For
-// any other response, or a status for which isWanted is true, it consumes nothing and returns false; net/http then
+// any other response, or a status for which needsFullRead is true, it consumes nothing and returns false; net/http then
 // reads the response.
 //
 // In a load test this is the usual case, and it needs neither an allocation nor a map of headers.
-func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) (b brief, ok bool) {
+func readFast(from *bufio.Reader, limit int64, isWanted func(status int) bool) (b fastResponse, ok bool) {
 	buffered, _ := from.Peek(from.Buffered())
-	status, head := briefStatus(buffered)
+	status, head := fastStatus(buffered)
 	if status == 0 || isWanted(status) {
 		return b, false
 	}
@@ -62,22 +62,22 @@ func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) 
 			break
 		}
 		var name, value []byte
-		if name, value, ok = briefHeader(line); !ok {
+		if name, value, ok = fastHeader(line); !ok {
 			return b, false
 		}
 		switch {
-		case is(name, "Content-Length"):
+		case equalFold(name, "Content-Length"):
 			if length >= 0 {
 				return b, false
 			}
-			length = briefLength(value)
+			length = fastLength(value)
 			if length < 0 || length >= limit {
 				return b, false
 			}
-		case is(name, "Content-Encoding"):
+		case equalFold(name, "Content-Encoding"):
 			b.isEncoded = true
-		case is(name, "Connection") && is(value, "keep-alive"):
-		case is(name, "Connection"), is(name, "Transfer-Encoding"), is(name, "Trailer"), is(name, "Set-Cookie"):
+		case equalFold(name, "Connection") && equalFold(value, "keep-alive"):
+		case equalFold(name, "Connection"), equalFold(name, "Transfer-Encoding"), equalFold(name, "Trailer"), equalFold(name, "Set-Cookie"):
 			return b, false
 		}
 	}
@@ -89,14 +89,14 @@ func takeBrief(from *bufio.Reader, limit int64, isWanted func(status int) bool) 
 	return b, true
 }
 
-// is compares text with a name without regard to letter case.
-func is(text []byte, name string) bool {
+// equalFold compares text with a name without regard to letter case.
+func equalFold(text []byte, name string) bool {
 	return len(text) == len(name) && bytes.EqualFold(text, []byte(name))
 }
 
-// briefStatus returns the status of a response that can have a body and is no redirect, and the length of its first
+// fastStatus returns the status of a response that can have a body and is no redirect, and the length of its first
 // line. For other responses it returns zeros.
-func briefStatus(answer []byte) (status, length int) {
+func fastStatus(answer []byte) (status, length int) {
 	const version = "HTTP/1.1 "
 	length = bytes.IndexByte(answer, '\n') + 1
 	if length < len(version)+len("200\r\n") || string(answer[:len(version)]) != version || answer[length-2] != '\r' {
@@ -118,8 +118,8 @@ func briefStatus(answer []byte) (status, length int) {
 	return status, length
 }
 
-// briefHeader returns the parts of a header line. ok is false if it is unusual in any way.
-func briefHeader(line []byte) (name, value []byte, ok bool) {
+// fastHeader returns the parts of a header line. ok is false if it is unusual in any way.
+func fastHeader(line []byte) (name, value []byte, ok bool) {
 	name, value, ok = bytes.Cut(line, []byte(":"))
 	if !ok || len(name) == 0 {
 		return nil, nil, false
@@ -137,8 +137,8 @@ func briefHeader(line []byte) (name, value []byte, ok bool) {
 	return name, bytes.Trim(value, " \t"), true
 }
 
-// briefLength parses a Content-Length value. It returns -1 if the value is invalid or too large.
-func briefLength(value []byte) int64 {
+// fastLength parses a Content-Length value. It returns -1 if the value is invalid or too large.
+func fastLength(value []byte) int64 {
 	n, err := strconv.ParseUint(string(value), 10, 31) // allows no sign
 	if err != nil {
 		return -1

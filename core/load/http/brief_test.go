@@ -21,7 +21,7 @@ func checkBrief(t *testing.T, answer string) (taken bool) {
 	brief := bufio.NewReader(strings.NewReader(answer))
 	_, _ = brief.Peek(1)
 	before := brief.Buffered()
-	got, taken := takeBrief(brief, 1000, func(int) bool { return false })
+	got, taken := readFast(brief, 1000, func(int) bool { return false })
 	if !taken {
 		require.Equal(t, before, brief.Buffered(), "the fast path has consumed a response that it declined")
 		return false
@@ -34,7 +34,7 @@ func checkBrief(t *testing.T, answer string) (taken bool) {
 	require.NoError(t, want.Body.Close())
 	require.Equal(t, want.StatusCode, got.status)
 	var kept Answer
-	got.keepIn(&kept)
+	got.copyInto(&kept)
 	require.Equal(t, want.Header["Content-Encoding"], kept.Header["Content-Encoding"])
 	require.Equal(t, string(body), string(kept.Body))
 	kept.parseHeader()

@@ -21,7 +21,7 @@ type watched struct {
 	stop func() bool
 }
 
-func watch(ctx context.Context, c carrier) carrier {
+func abortOnCancel(ctx context.Context, c carrier) carrier {
 	return watched{c, context.AfterFunc(ctx, c.abort)}
 }
 
@@ -49,8 +49,8 @@ type detached struct {
 	closed  sync.Once
 }
 
-// detach returns the Answer.Stream of a response over HTTP/1.1 whose header was read.
-func detach(from carrier, body io.Reader, timeout time.Duration, got *Answer) *detached {
+// detachStream returns the Answer.Stream of a response over HTTP/1.1 whose header was read.
+func detachStream(from carrier, body io.Reader, timeout time.Duration, got *Answer) *detached {
 	if w, is := from.(watched); is {
 		w.stop()
 		from = w.carrier
@@ -60,7 +60,7 @@ func detach(from carrier, body io.Reader, timeout time.Duration, got *Answer) *d
 		d.body, d.timeout = d.on.reader, 0
 	}
 	d.on.finishWriting()
-	d.on.tcp.report(&got.Sample)      // adds the transferred bytes to the sample
+	d.on.tcp.addBytesTo(&got.Sample)  // adds the transferred bytes to the sample
 	_ = d.on.SetDeadline(time.Time{}) // an error will show when reading
 	return d
 }

@@ -27,9 +27,9 @@ type failure struct {
 	resends int
 	// written means that part of the request was written to the network.
 	written bool
-	// tooLate means that the shared HTTP/2 connection ended after it had carried other requests, and before this
-	// request was written.
-	tooLate bool
+	// endedBeforeWrite means that the shared HTTP/2 connection ended after it had carried other requests, and before
+	// this request was written.
+	endedBeforeWrite bool
 }
 
 // Causes of failures. Each is counted separately, so they contain no addresses or numbers.
@@ -107,7 +107,7 @@ func connectCause(err error) string {
 		proxy   *proxyError
 	)
 	switch {
-	case errors.As(err, &refused), errors.Is(err, errUnchecked):
+	case errors.As(err, &refused), errors.Is(err, errTargetUnchecked):
 		return causeNotAllowed
 	case errors.As(err, &proxy):
 		return causeProxy
@@ -192,9 +192,9 @@ func isTimeout(err error) bool {
 		errors.As(err, &timeout) && timeout.Timeout() || errno.Is(err, syscall.ETIMEDOUT)
 }
 
-// stopped returns the failure of a request that was in flight when the load was stopped. If nothing of it was
+// stoppedFailure returns the failure of a request that was in flight when the load was stopped. If nothing of it was
 // written, it was certainly not sent.
-func stopped(written bool) *failure {
+func stoppedFailure(written bool) *failure {
 	if written {
 		return &failure{outcome: stats.Interrupted, cause: load.CauseStopped, written: true}
 	}

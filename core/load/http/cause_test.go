@@ -66,10 +66,10 @@ func TestWhyThereIsNoConnection(t *testing.T) {
 		{dialError(os.NewSyscallError("socket", syscall.ENOMEM)), stats.NotSent,
 			"no memory for connections on the load generator"},
 	} {
-		b := &book{}
-		require.NoError(t, failing(t, c.err).Run(t.Context(), newMachine(),
+		b := &callRecorder{}
+		require.NoError(t, failing(t, c.err).Run(t.Context(), newRealTimeHost(),
 			assignment("http://t.test/?token=secret", 1000, 5*time.Millisecond), b))
-		sum := counted(b)
+		sum := tallyOf(b)
 		require.Equal(t, stats.Causes{{
 			Outcome: c.outcome, Name: c.cause, Count: 5, Example: c.err.Error(),
 		}}, sum.Causes)
@@ -130,7 +130,7 @@ func TestTLSErrorsAreClassifiedByCause(t *testing.T) {
 			if c.trusted {
 				a.Target.CA = authority
 			}
-			b := &book{}
+			b := &callRecorder{}
 			require.NoError(t, run(t, t.Context(), a, b))
 			require.Equal(t, map[string]uint64{cause: 5}, causes(b))
 			require.Zero(t, b.outcomes()[stats.Unknown])
@@ -168,11 +168,11 @@ func TestIncompleteAndMalformedResponsesAreClassifiedByCause(t *testing.T) {
 				}
 			}
 		})
-		b := &book{}
+		b := &callRecorder{}
 		require.NoError(t, run(t, t.Context(), assignment(url+"/?"+secret, 1000, 3*time.Millisecond), b))
 		require.Equal(t, map[string]uint64{c.cause: 3}, causes(b), "%.60q", c.answer)
 		require.Equal(t, 3, b.outcomes()[c.outcome], "%.60q", c.answer)
-		for _, x := range counted(b).Causes {
+		for _, x := range tallyOf(b).Causes {
 			require.NotContains(t, x.Example, "secret")
 		}
 	}
@@ -194,10 +194,10 @@ func TestATruncatedHTTP2ResponseIsUnknown(t *testing.T) {
 			})
 			a := h2Assignment(s.url, 1000, 10*time.Millisecond)
 			a.MaxInFlight = 1
-			b := &book{}
+			b := &callRecorder{}
 			require.NoError(t, run(t, t.Context(), a, b))
-			require.Equal(t, map[string]uint64{causeCutOff: uint64(b.released)}, causes(b))
-			require.Equal(t, b.released, b.outcomes()[stats.Unknown])
+			require.Equal(t, map[string]uint64{causeCutOff: uint64(b.releasedCount)}, causes(b))
+			require.Equal(t, b.releasedCount, b.outcomes()[stats.Unknown])
 		})
 	}
 }
@@ -221,7 +221,7 @@ func TestARequestThatIsStoppedBeforeItIsSentIsCancelled(t *testing.T) {
 		<-ctx.Done()
 		return nil, dialError(errors.New("operation was canceled"))
 	}
-	b := &book{}
-	require.ErrorIs(t, e.Run(ctx, newMachine(), assignment("http://t.test/", 1, time.Hour), b), context.Canceled)
-	require.Equal(t, stats.Counts{NotSent: [stats.Reasons]uint64{stats.Cancelled: 1}}, counted(b).Counts)
+	b := &callRecorder{}
+	require.ErrorIs(t, e.Run(ctx, newRealTimeHost(), assignment("http://t.test/", 1, time.Hour), b), context.Canceled)
+	require.Equal(t, stats.Counts{NotSent: [stats.Reasons]uint64{stats.Cancelled: 1}}, tallyOf(b).Counts)
 }

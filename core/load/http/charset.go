@@ -12,7 +12,7 @@ import (
 func (a *Answer) contentType() string {
 	contentType := a.Header.Get("Content-Type")
 	for line := range bytes.Lines(a.head) {
-		if name, value, _ := bytes.Cut(line, []byte(":")); is(name, "Content-Type") {
+		if name, value, _ := bytes.Cut(line, []byte(":")); equalFold(name, "Content-Type") {
 			contentType = string(bytes.TrimSpace(value))
 		}
 	}

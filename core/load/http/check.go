@@ -97,8 +97,8 @@ func (c *patternCache) compile(text string) (*regexp.Regexp, error) {
 	return pattern, nil
 }
 
-// isFilled reports whether a check had placeholders.
-func isFilled(k load.Check) bool { return k.Written != nil }
+// hadPlaceholders reports whether a check had placeholders.
+func hadPlaceholders(k load.Check) bool { return k.Written != nil }
 
 // judge sets the outcome of a response, and the cause if it does not meet a check.
 func (c *checks) judge(got *Answer) {

@@ -91,27 +91,27 @@ type Answer struct {
 	ctx      context.Context // may be nil
 	isStream bool
 	// redirects are the cookies that the redirects before this response have set.
-	redirects []*http.Cookie
-	counts    load.RequestRecorder // from the Call, like the next two fields
-	exchanges load.ExchangeRecorder
-	step      string
-	checks    *checks
-	keep      int            // bytes of the body: see Call.Keep
-	noHeader  bool           // the header is not needed
-	head      []byte         // the header as it has arrived, if it is not parsed
-	sent      *Request       // the latest of the request and its redirects
-	before    *load.Exchange // the exchange of the latest redirect, if the recorder wants it
-	begun     core.Instant   // when the first byte of the response arrived
+	redirects    []*http.Cookie
+	counts       load.RequestRecorder // from the Call, like the next two fields
+	exchanges    load.ExchangeRecorder
+	step         string
+	checks       *checks
+	keep         int            // bytes of the body: see Call.Keep
+	noHeader     bool           // the header is not needed
+	head         []byte         // the header as it has arrived, if it is not parsed
+	sent         *Request       // the latest of the request and its redirects
+	lastRedirect *load.Exchange // the exchange of the latest redirect, if the recorder wants it
+	firstByteAt  core.Instant   // when the first byte of the response arrived
 }
 
 // NewClient returns a client, or a *load.FieldError for an invalid config. When ctx ends, requests in flight are
 // given up, and no more are sent. Close must be called.
 func NewClient(ctx context.Context, env core.Env, config Config) (*Client, error) {
-	config, err := config.complete()
+	config, err := config.withDefaults()
 	if err != nil {
 		return nil, err
 	}
-	return newClient(ctx, env, config, dialSpread(config.Targets, netdial.Lookup, logSkipped(env.Log))), nil
+	return newClient(ctx, env, config, newSpreadingDialer(config.Targets, netdial.Lookup, logDeadAddresses(env.Log))), nil
 }
 
 // NewClientFor is like NewClient, for the requests of an assignment. It keeps a connection for each request that may be
@@ -138,17 +138,17 @@ func newClient(ctx context.Context, env core.Env, config Config, dial dialer) *C
 // Do sends a request and follows its redirects. It returns when the response was read, or the request has failed. How
 // it ended is in the Answer's Outcome, Status and Cause: a failure is a result, not an error.
 func (c *Client) Do(call Call) Answer {
-	got := answers.Get().(*Answer)
+	got := answerPool.Get().(*Answer)
 	c.do(&call, got)
 	answer := *got
 	*got = Answer{}
-	answers.Put(got)
+	answerPool.Put(got)
 	return answer
 }
 
-// answers pools the Answer values of calls in progress. They are passed to a method of an interface (carrier.send), so
-// each call would otherwise allocate one on the heap.
-var answers = sync.Pool{New: func() any { return new(Answer) }}
+// answerPool pools the Answer values of calls in progress. They are passed to a method of an interface (carrier.send),
+// so each call would otherwise allocate one on the heap.
+var answerPool = sync.Pool{New: func() any { return new(Answer) }}
 
 // do is like Do, but stores the result in got, which must be the zero value.
 func (c *Client) do(call *Call, got *Answer) {
@@ -198,7 +198,7 @@ func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 			to, f = next.redirected(got.Header, got.Status, hop)
 			if f == nil {
 				got.Explain() // before the next response replaces this response
-				got.before, got.Exchange = got.Exchange, nil
+				got.lastRedirect, got.Exchange = got.Exchange, nil
 				next = to
 				continue
 			}
@@ -224,7 +224,7 @@ func (c *Client) exchange(call *Call, got *Answer) (answered bool) {
 // without progress: each such connection has carried at least one other request.
 func (c *Client) deliver(r *Request, deadline *time.Time, got *Answer) *failure {
 	shared := c.originOf(r)
-	defer shared.users.Add(-1)
+	defer shared.requestsInFlight.Add(-1)
 	o := shared.ofUser(got.user)
 	f := c.tryUntilWritten(r, o, deadline, false, got)
 	wasWritten := false
@@ -256,7 +256,7 @@ func pauseBeforeResend(n int) time.Duration {
 // tryUntilWritten repeats try, up to the deadline, while the connection ends before the request is written.
 func (c *Client) tryUntilWritten(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
 	for {
-		if f := c.try(r, o, deadline, fresh, got); f == nil || !f.tooLate || !time.Now().Before(*deadline) {
+		if f := c.try(r, o, deadline, fresh, got); f == nil || !f.endedBeforeWrite || !time.Now().Before(*deadline) {
 			return f
 		}
 	}
@@ -264,7 +264,7 @@ func (c *Client) tryUntilWritten(r *Request, o *origin, deadline *time.Time, fre
 
 // try sends a request over one connection and reads the response. With fresh, an HTTP/1.1 connection must be unused.
 func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got *Answer) *failure {
-	got.Status, got.Header, got.Body, got.Whole, got.begun, got.head = 0, nil, nil, false, 0, nil
+	got.Status, got.Header, got.Body, got.Whole, got.firstByteAt, got.head = 0, nil, nil, false, 0, nil
 	connected := got.Connected
 	// A carrier is an HTTP/1.1 connection, or a stream of an HTTP/2 connection.
 	carrier, f := o.acquire(deadline, fresh, &got.Sample)
@@ -277,7 +277,7 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got
 		got.counts.Sending(got.step)
 	}
 	if got.ctx != nil {
-		carrier = watch(got.ctx, carrier)
+		carrier = abortOnCancel(got.ctx, carrier)
 	}
 	body, f := carrier.send(r, *deadline, got)
 	if got.Connected == connected && (f == nil || f.written) {
@@ -289,19 +289,19 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got
 		return c.unlessStopped(f, got)
 	}
 	if got.isStream {
-		got.End, got.Stream = c.env.Now(), detach(carrier, body, r.target.Timeout, got)
+		got.End, got.Stream = c.env.Now(), detachStream(carrier, body, r.target.Timeout, got)
 		return nil
 	}
 	whole, err := true, error(nil)
 	if body != nil {
 		keep := got.keep
-		if keep < load.MaxExchangeBody && got.isWanted(got.Status) {
+		if keep < load.MaxExchangeBody && got.needsFullRead(got.Status) {
 			keep = load.MaxExchangeBody
 		}
 		whole, err = c.read(body, r.maxAnswer(c.config.MaxAnswer), keep, got)
 	}
 	got.End = c.env.Now() // before the release, which may have to close connections
-	got.Phases.Transfer += got.End.Sub(got.begun)
+	got.Phases.Transfer += got.End.Sub(got.firstByteAt)
 	carrier.release(whole, &got.Sample)
 	if err != nil && (got.Status < 400 || r.checks.acceptsStatus(got.Status)) { // otherwise the status is the cause
 		return c.unlessStopped(unanswered(err, true), got)
@@ -314,7 +314,7 @@ func (c *Client) try(r *Request, o *origin, deadline *time.Time, fresh bool, got
 func (c *Client) unlessStopped(f *failure, got *Answer) *failure {
 	switch {
 	case c.ctx.Err() != nil:
-		return stopped(f.written)
+		return stoppedFailure(f.written)
 	case got.isGivenUp():
 		return givenUp(got.ctx.Err(), f.written)
 	}

@@ -42,7 +42,7 @@ func TestTheClientYieldsTheAnswer(t *testing.T) {
 
 // A jar gets the cookies of every response, also of redirects, and they replace the cookies of the request's headers.
 func TestACookieJarIsUsedInEveryRequest(t *testing.T) {
-	var got seen
+	var got requestLog
 	url, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		got.add(r)
 		switch r.URL.Path {

@@ -39,7 +39,7 @@ type connection struct {
 	writtenBefore uint64        // the bytes written before the present request
 	allowed       int64         // how many bytes may still be read
 	writing       chan error    // receives the result of writing a long request; nil if none is being written
-	last          bool          // the connection cannot carry another request
+	isLastRequest bool          // the connection cannot carry another request
 	idleSince     time.Time     // when the connection became idle
 	idleFor       time.Duration // idle time before the current request; 0 for a new connection
 }
@@ -63,8 +63,8 @@ func (c *counting) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// report adds the bytes since the last report to a sample. Only one goroutine may call it at a time.
-func (c *counting) report(to *load.Sample) {
+// addBytesTo adds the bytes since the last report to a sample. Only one goroutine may call it at a time.
+func (c *counting) addBytesTo(to *load.Sample) {
 	written, received := c.written.Load(), c.received.Load()
 	to.BytesSent += written - c.reported.written
 	to.BytesReceived += received - c.reported.received
@@ -117,7 +117,7 @@ func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.
 	_ = c.SetDeadline(deadline) // an error will show when writing
 	if c.origin.client.ctx.Err() != nil {
 		// The client is stopping, and SetDeadline may have undone the deadline that Client.interrupt has set.
-		return nil, stopped(false) // false: nothing of the request was written
+		return nil, stoppedFailure(false) // false: nothing of the request was written
 	}
 	c.writtenBefore, c.allowed = c.tcp.written.Load(), maxHeader
 	if err := c.write(r); err != nil && c.tcp.written.Load() == c.writtenBefore {
@@ -130,7 +130,7 @@ func (c *connection) send(r *Request, deadline time.Time, got *Answer) (body io.
 	if err := c.awaitAnswer(); err != nil {
 		return nil, c.unanswered(err)
 	}
-	got.begun = c.origin.client.env.Now()
+	got.firstByteAt = c.origin.client.env.Now()
 	if got.noHeader && r.target.Method != http.MethodHead && c.takeBrief(r, got) {
 		return nil, nil
 	}
@@ -147,7 +147,7 @@ func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *fai
 		}
 		if answer.StatusCode/100 != 1 || answer.StatusCode == http.StatusSwitchingProtocols {
 			c.allowed = unlimited
-			c.last = answer.Close || r.mayBeUnread(answer.StatusCode) ||
+			c.isLastRequest = answer.Close || r.mayBeUnread(answer.StatusCode) ||
 				answer.StatusCode == http.StatusSwitchingProtocols
 			got.Status, got.Header = answer.StatusCode, answer.Header
 			return answer.Body, nil
@@ -163,11 +163,11 @@ func (c *connection) takeBrief(r *Request, got *Answer) bool {
 	if got.keep > 0 {
 		limit = min(limit, int64(got.keep))
 	}
-	b, ok := takeBrief(c.reader, limit, got.isWanted)
+	b, ok := readFast(c.reader, limit, got.needsFullRead)
 	if ok {
-		got.Status, c.last = b.status, r.mayBeUnread(b.status)
+		got.Status, c.isLastRequest = b.status, r.mayBeUnread(b.status)
 		if got.keep > 0 {
-			b.keepIn(got)
+			b.copyInto(got)
 		}
 	}
 	return ok
@@ -204,7 +204,7 @@ func (c *connection) release(whole bool, to *load.Sample) {
 	// Bytes that follow a response must not be taken for the next response (RFC 9112, 6.3). After a short response,
 	// such bytes are in the reader's buffer.
 	isShort := c.tcp.received.Load()-c.tcp.reported.received < readerSize
-	c.tcp.report(to)
+	c.tcp.addBytesTo(to)
 	if whole && !c.origin.noKeepAlive && c.isReusable() && (isShort || hasNothingToRead(c.tcp.Conn)) {
 		c.reader.Reset(nil)
 		readers.Put(c.reader)
@@ -222,7 +222,7 @@ func (c *connection) isHTTP2() bool {
 	if secure, ok := c.Conn.(*tls.Conn); ok {
 		return secure.ConnectionState().NegotiatedProtocol == "h2"
 	}
-	return c.origin.wanted == load.HTTP2
+	return c.origin.wantedVersion == load.HTTP2
 }
 
 // write writes a request. A long request is written while its response is read, because a target may respond early and
@@ -246,7 +246,7 @@ func (c *connection) finishWriting() {
 	if c.writing != nil {
 		_ = c.SetWriteDeadline(time.Unix(1, 0)) // the next request sets its own deadline
 		err := <-c.writing
-		c.writing, c.last = nil, c.last || err != nil
+		c.writing, c.isLastRequest = nil, c.isLastRequest || err != nil
 	}
 }
 
@@ -254,4 +254,4 @@ func (c *connection) finishWriting() {
 func (c *connection) abort() { c.tcp.Conn.Close() }
 
 // isReusable reports whether the connection can carry another request, after the response was read to its end.
-func (c *connection) isReusable() bool { return !c.last && c.reader.Buffered() == 0 }
+func (c *connection) isReusable() bool { return !c.isLastRequest && c.reader.Buffered() == 0 }

@@ -15,9 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// trust returns a TLS configuration that accepts certificates that the system or the target's CA trusts, and offers
-// the target's version of HTTP and client certificate.
-func trust(t load.Target) *tls.Config {
+// tlsConfigFor returns a TLS configuration that accepts certificates that the system or the target's CA trusts, and
+// offers the target's version of HTTP and client certificate.
+func tlsConfigFor(t load.Target) *tls.Config {
 	config := &tls.Config{InsecureSkipVerify: t.Insecure, NextProtos: []string{"h2", "http/1.1"}}
 	switch t.Version {
 	case load.HTTP1:
@@ -43,8 +43,9 @@ func trust(t load.Target) *tls.Config {
 // maxOrigins is the maximum of origins to which a client keeps connections while no request is in flight to them.
 const maxOrigins = 1000
 
-// originOf returns the origin to which a request is sent. It increments origin.users, which the caller must decrement.
-// Each request can have a different host, so beyond maxOrigins it evicts the least recently used idle origin.
+// originOf returns the origin to which a request is sent. It increments origin.requestsInFlight, which the caller must
+// decrement. Each request can have a different host, so beyond maxOrigins it evicts the least recently used idle
+// origin.
 func (c *Client) originOf(r *Request) *origin {
 	var removed *origin
 	c.mu.Lock()
@@ -58,7 +59,7 @@ func (c *Client) originOf(r *Request) *origin {
 	}
 	c.uses++
 	o.lastUse = c.uses
-	o.users.Add(1)
+	o.requestsInFlight.Add(1)
 	c.mu.Unlock()
 	if removed != nil {
 		removed.dropAll()
@@ -70,7 +71,7 @@ func (c *Client) originOf(r *Request) *origin {
 // flight. Called under the lock.
 func (c *Client) removeOrigin() (oldest *origin) {
 	for _, o := range c.origins {
-		if o.users.Load() == 0 && (oldest == nil || o.lastUse < oldest.lastUse) {
+		if o.requestsInFlight.Load() == 0 && (oldest == nil || o.lastUse < oldest.lastUse) {
 			oldest = o
 		}
 	}
@@ -94,7 +95,7 @@ func (c *Client) connect(ctx context.Context, o *origin, to *load.Sample) (*conn
 		to.Phases.Connect += c.env.Now().Sub(begun)
 		if err != nil {
 			tcp.Close()
-			made.tcp.report(to)
+			made.tcp.addBytesTo(to)
 			return nil, err
 		}
 	}
@@ -102,12 +103,12 @@ func (c *Client) connect(ctx context.Context, o *origin, to *load.Sample) (*conn
 		secure, begun := tls.Client(made.tcp, o.tls), c.env.Now()
 		err := secure.HandshakeContext(ctx)
 		to.Phases.TLS += c.env.Now().Sub(begun)
-		if err == nil && o.wanted == load.HTTP2 && secure.ConnectionState().NegotiatedProtocol != "h2" {
+		if err == nil && o.wantedVersion == load.HTTP2 && secure.ConnectionState().NegotiatedProtocol != "h2" {
 			err = errNoHTTP2
 		}
 		if err != nil {
 			tcp.Close()
-			made.tcp.report(to)
+			made.tcp.addBytesTo(to)
 			return nil, err
 		}
 		made.Conn = secure
@@ -153,24 +154,24 @@ func (c *Client) close(dropped []*connection) {
 		for _, made := range dropped {
 			c.closing.Go(func() {
 				made.hangUp()
-				made.origin.closed()
+				made.origin.noteClosed()
 			})
 		}
 	case len(dropped) == 1:
 		dropped[0].Close()
-		dropped[0].origin.closed()
+		dropped[0].origin.noteClosed()
 	default:
 		c.closing.Go(func() {
 			for _, made := range dropped {
 				made.Close()
-				made.origin.closed()
+				made.origin.noteClosed()
 			}
 		})
 	}
 }
 
-// maxClosing is how long the closing message of a connection may take to be written: the target may have stalled.
-const maxClosing = 250 * time.Millisecond
+// closeTimeout is how long the closing message of a connection may take to be written: the target may have stalled.
+const closeTimeout = 250 * time.Millisecond
 
 // closesSlowly reports whether closing the connection sends a last message, of TLS or of HTTP/2.
 func (c *connection) closesSlowly() bool { return c.origin.tls != nil || c.http2 != nil }
@@ -180,7 +181,7 @@ func (c *connection) hangUp() {
 	if c.http2 != nil {
 		c.http2.goAway(http2.ErrCodeNo)
 	}
-	force := time.AfterFunc(maxClosing, func() { c.tcp.Conn.Close() })
+	force := time.AfterFunc(closeTimeout, func() { c.tcp.Conn.Close() })
 	defer force.Stop()
 	c.Close()
 }

@@ -22,8 +22,8 @@ type Config struct {
 	Targets *targets.Rules
 }
 
-// complete adds the defaults. The error is a *load.FieldError.
-func (c Config) complete() (Config, error) {
+// withDefaults adds the defaults. The error is a *load.FieldError.
+func (c Config) withDefaults() (Config, error) {
 	c.MaxAnswer = cmp.Or(c.MaxAnswer, 64<<20)
 	if c.MaxAnswer < 1<<10 || c.MaxAnswer > 1<<30 {
 		return c, &load.FieldError{
@@ -46,7 +46,7 @@ type Engine struct {
 
 // New returns an engine, or a *load.FieldError for an invalid config.
 func New(config Config) (*Engine, error) {
-	config, err := config.complete()
+	config, err := config.withDefaults()
 	if err != nil {
 		return nil, err
 	}
@@ -81,6 +81,6 @@ func (e *Engine) Run(ctx context.Context, env core.Env, a load.Assignment, to lo
 	}
 	sender := sender{client: client, request: request, to: to, provider: newProvider(a)}
 	sender.requests, _ = to.(load.RequestRecorder)
-	sender.explains, _ = to.(load.ExchangeRecorder)
+	sender.exchangesTo, _ = to.(load.ExchangeRecorder)
 	return arrivals.Run(ctx, env, a, to, sender.send, abandon)
 }

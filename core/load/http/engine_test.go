@@ -30,7 +30,7 @@ type machine struct {
 	boot time.Time
 }
 
-func newMachine() *machine { return &machine{boot: time.Now()} }
+func newRealTimeHost() *machine { return &machine{boot: time.Now()} }
 
 func (m *machine) Now() core.Instant { return core.Instant(time.Since(m.boot)) }
 
@@ -45,27 +45,27 @@ func (m *machine) Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// book is a load.Recorder that records every call, and runs the hooks that a test waits for.
-type book struct {
-	mu         sync.Mutex
-	released   int
-	notStarted int
-	samples    []load.Sample
-	onReleased func(total int)
-	onDropped  func()
+// callRecorder is a load.Recorder that records every call, and runs the hooks that a test waits for.
+type callRecorder struct {
+	mu            sync.Mutex
+	releasedCount int
+	notStarted    int
+	samples       []load.Sample
+	onReleased    func(total int)
+	onDropped     func()
 }
 
-func (b *book) Released(n int) {
+func (b *callRecorder) Released(n int) {
 	b.mu.Lock()
-	b.released += n
-	total := b.released
+	b.releasedCount += n
+	total := b.releasedCount
 	b.mu.Unlock()
 	if b.onReleased != nil {
 		b.onReleased(total)
 	}
 }
 
-func (b *book) NotStarted(n int) {
+func (b *callRecorder) NotStarted(n int) {
 	b.mu.Lock()
 	b.notStarted += n
 	b.mu.Unlock()
@@ -74,14 +74,14 @@ func (b *book) NotStarted(n int) {
 	}
 }
 
-func (b *book) Done(s load.Sample) {
+func (b *callRecorder) Done(s load.Sample) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.samples = append(b.samples, s)
 }
 
 // outcomes returns the counts of ok, failed, unknown, not sent and interrupted.
-func (b *book) outcomes() (n [5]int) {
+func (b *callRecorder) outcomes() (n [5]int) {
 	for _, s := range b.samples {
 		n[s.Outcome]++
 	}
@@ -104,9 +104,9 @@ func assignment(url string, perSecond uint64, d time.Duration) load.Assignment {
 }
 
 // run runs an assignment to its end and checks that nothing is left in flight.
-func run(t *testing.T, ctx context.Context, a load.Assignment, b *book) error {
-	err := engine(t).Run(ctx, newMachine(), a, b)
-	require.Len(t, b.samples, b.released, "every released request is done, once")
+func run(t *testing.T, ctx context.Context, a load.Assignment, b *callRecorder) error {
+	err := engine(t).Run(ctx, newRealTimeHost(), a, b)
+	require.Len(t, b.samples, b.releasedCount, "every released request is done, once")
 	check(t, a, b)
 	return err
 }
@@ -114,11 +114,11 @@ func run(t *testing.T, ctx context.Context, a load.Assignment, b *book) error {
 var errEnough = errors.New("enough requests were sent")
 
 // runUntil runs an assignment until at least n requests have been released, however long that takes.
-func runUntil(t *testing.T, n int, a load.Assignment, b *book) {
+func runUntil(t *testing.T, n int, a load.Assignment, b *callRecorder) {
 	a.Plan.Duration, a.Drain = time.Hour, load.MaxDrain
 	// The engine calls Gate before each burst of requests, and stops if it returns an error.
 	a.Gate = func() error {
-		if b.released >= n {
+		if b.releasedCount >= n {
 			return errEnough
 		}
 		return nil
@@ -127,7 +127,7 @@ func runUntil(t *testing.T, n int, a load.Assignment, b *book) {
 }
 
 // check compares samples with the schedule: each has the planned instant of a different arrival.
-func check(t *testing.T, a load.Assignment, b *book) {
+func check(t *testing.T, a load.Assignment, b *callRecorder) {
 	planned := map[core.Instant]bool{}
 	for i := range a.Plan.Due(time.Minute) {
 		planned[a.Start.Add(a.Plan.At(i))] = true
@@ -157,13 +157,13 @@ func TestEveryArrivalIsSentOnceAndAnswered(t *testing.T) {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), assignment(url, 2000, 500*time.Millisecond), b))
 	require.Equal(t, [5]int{1000, 0, 0}, b.outcomes())
 	require.EqualValues(t, 1000, received.Load())
 	require.Zero(t, b.notStarted)
 
-	b = &book{}
+	b = &callRecorder{}
 	require.NoError(t, run(t, t.Context(), assignment(url+"?fail=1", 2000, 500*time.Millisecond), b))
 	require.Equal(t, [5]int{0, 1000, 0}, b.outcomes())
 	require.Equal(t, 503, b.samples[0].Status)
@@ -174,7 +174,7 @@ func TestLatencyCountsFromThePlannedTimeDuringAStall(t *testing.T) {
 	open := make(chan struct{})
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) { <-open })
 	var openedAt core.Instant
-	m, b := newMachine(), &book{}
+	m, b := newRealTimeHost(), &callRecorder{}
 	b.onReleased = func(total int) {
 		if total == 100 {
 			openedAt = m.Now()
@@ -193,14 +193,14 @@ func TestLatencyCountsFromThePlannedTimeDuringAStall(t *testing.T) {
 func TestArrivalsBeyondTheBoundAreNotStarted(t *testing.T) {
 	open := make(chan struct{})
 	url, received := serve(t, func(http.ResponseWriter, *http.Request) { <-open })
-	b := &book{onDropped: sync.OnceFunc(func() { close(open) })}
+	b := &callRecorder{onDropped: sync.OnceFunc(func() { close(open) })}
 	a := assignment(url, 1000, 300*time.Millisecond)
 	a.MaxInFlight = 5
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Positive(t, b.notStarted)
-	require.Equal(t, 300, b.released+b.notStarted)
-	require.EqualValues(t, b.released, received.Load())
-	require.Equal(t, b.released, b.outcomes()[stats.OK])
+	require.Equal(t, 300, b.releasedCount+b.notStarted)
+	require.EqualValues(t, b.releasedCount, received.Load())
+	require.Equal(t, b.releasedCount, b.outcomes()[stats.OK])
 }
 
 func TestARequestWithoutAResponseCountsAsUnknown(t *testing.T) {
@@ -209,7 +209,7 @@ func TestARequestWithoutAResponseCountsAsUnknown(t *testing.T) {
 	url, received := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	a := assignment(url, 1000, 20*time.Millisecond)
 	a.Target.Timeout = 3 * time.Second // enough to connect on a busy machine
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Equal(t, [5]int{0, 0, 20}, b.outcomes())
 	require.EqualValues(t, 20, received.Load())
@@ -219,7 +219,7 @@ func TestARefusedConnectionCountsAsFailed(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, l.Close())
-	b := &book{}
+	b := &callRecorder{}
 	a := assignment("http://"+l.Addr().String(), 1000, 50*time.Millisecond)
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Equal(t, [5]int{0, 50, 0}, b.outcomes())
@@ -232,7 +232,7 @@ func TestNoConnectionWithinTheTimeoutIsFailed(t *testing.T) {
 	defer l.Close() // connections stay in the backlog: nothing responds to the TLS handshake
 	a := assignment("https://"+l.Addr().String(), 1000, 5*time.Millisecond)
 	a.Target.Timeout = 20 * time.Millisecond
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Equal(t, [5]int{0, 5, 0}, b.outcomes())
 }
@@ -267,9 +267,9 @@ func TestBrokenConnectionIsUnknownAndNothingIsSentTwice(t *testing.T) {
 			a := assignment(url, 1000, time.Hour)
 			a.MaxInFlight = 1 // so that connections are reused
 			edit(&a.Target)
-			b := &book{}
+			b := &callRecorder{}
 			runUntil(t, 20, a, b)
-			require.EqualValues(t, b.released, received.Load(), "an arrival hit the target twice")
+			require.EqualValues(t, b.releasedCount, received.Load(), "an arrival hit the target twice")
 			require.Positive(t, broken.Load())
 			require.EqualValues(t, broken.Load(), b.outcomes()[stats.Unknown])
 			require.EqualValues(t, received.Load()-broken.Load(), b.outcomes()[stats.OK])
@@ -282,7 +282,7 @@ func TestContextEndsEverythingAtOnceWithoutDrain(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	why := errors.New("cancelled by test")
 	stopped := 0
-	b := &book{}
+	b := &callRecorder{}
 	b.onReleased = func(total int) {
 		if ctx.Err() == nil && total >= 20 {
 			stopped = total
@@ -290,7 +290,7 @@ func TestContextEndsEverythingAtOnceWithoutDrain(t *testing.T) {
 		}
 	}
 	require.ErrorIs(t, run(t, ctx, assignment(url, 1000, time.Hour), b), why)
-	require.Equal(t, stopped, b.released, "released after the context had ended")
+	require.Equal(t, stopped, b.releasedCount, "released after the context had ended")
 	ended := b.outcomes()
 	require.Equal(t, stopped, ended[stats.Interrupted]+ended[stats.NotSent],
 		"each request was interrupted in flight, or stopped while connecting")
@@ -300,7 +300,7 @@ func TestContextEndsEverythingAtOnceWithoutDrain(t *testing.T) {
 func TestDrainWaitsForResponses(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	url, _ := serve(t, func(http.ResponseWriter, *http.Request) { <-ctx.Done() })
-	b := &book{}
+	b := &callRecorder{}
 	b.onReleased = func(total int) {
 		if total >= 20 {
 			cancel()
@@ -309,13 +309,13 @@ func TestDrainWaitsForResponses(t *testing.T) {
 	a := assignment(url, 1000, time.Hour)
 	a.Drain = load.MaxDrain
 	require.ErrorIs(t, run(t, ctx, a, b), context.Canceled)
-	require.Equal(t, [5]int{b.released, 0, 0}, b.outcomes())
+	require.Equal(t, [5]int{b.releasedCount, 0, 0}, b.outcomes())
 }
 
 func TestContextEndsTheWaitForTheLastResponses(t *testing.T) {
 	url, _ := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	ctx, cancel := context.WithCancel(t.Context())
-	b := &book{}
+	b := &callRecorder{}
 	b.onReleased = func(total int) {
 		if total == 20 {
 			cancel()
@@ -330,23 +330,23 @@ func TestContextEndsTheWaitForTheLastResponses(t *testing.T) {
 func TestAnErrorOfAssignmentGateStopsTheRun(t *testing.T) {
 	url, received := serve(t, func(http.ResponseWriter, *http.Request) {})
 	cutOff := errors.New("cut off")
-	b := &book{}
+	b := &callRecorder{}
 	a := assignment(url, 1000, time.Hour)
 	a.Drain = load.MaxDrain
 	a.Gate = func() error {
-		if b.released >= 20 {
+		if b.releasedCount >= 20 {
 			return cutOff
 		}
 		return nil
 	}
 	require.ErrorIs(t, run(t, t.Context(), a, b), cutOff)
-	require.EqualValues(t, b.released, received.Load())
-	require.Less(t, b.released, 20+arrivals.MaxBurst)
+	require.EqualValues(t, b.releasedCount, received.Load())
+	require.Less(t, b.releasedCount, 20+arrivals.MaxBurst)
 }
 
 func TestRunRefusesABadAssignment(t *testing.T) {
 	var wrong *load.FieldError
-	require.ErrorAs(t, engine(t).Run(t.Context(), newMachine(), load.Assignment{}, nil), &wrong)
+	require.ErrorAs(t, engine(t).Run(t.Context(), newRealTimeHost(), load.Assignment{}, nil), &wrong)
 	_, err := New(Config{MaxAnswer: 1})
 	require.ErrorAs(t, err, &wrong)
 	require.Equal(t, "max_answer", wrong.Field)

@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// isWanted reports whether a response with this status must be read in full, because the recorder will want it as a
-// load.Exchange. Checks of the body are ignored here: they have not run yet, and they keep the body anyway.
-func (a *Answer) isWanted(status int) bool {
+// needsFullRead reports whether a response with this status must be read in full, because the recorder will want it as
+// a load.Exchange. Checks of the body are ignored here: they have not run yet, and they keep the body anyway.
+func (a *Answer) needsFullRead(status int) bool {
 	if a.exchanges == nil {
 		return false
 	}
@@ -23,17 +23,17 @@ func (a *Answer) isWanted(status int) bool {
 	if !a.checks.acceptsStatus(status) {
 		outcome = stats.Failed
 	} else if len(a.checks.all) > 0 {
-		outcome, cause = a.checks.foresee(a)
+		outcome, cause = a.checks.predictOutcome(a)
 	}
 	return a.exchanges.WantsExchange(a.step, outcome, status, cause)
 }
 
-// foresee predicts the outcome of a response with an accepted status before its body is read, from the checks of its
-// time and header.
-func (c *checks) foresee(got *Answer) (outcome stats.Outcome, cause string) {
+// predictOutcome predicts the outcome of a response with an accepted status before its body is read, from the checks of
+// its time and header.
+func (c *checks) predictOutcome(got *Answer) (outcome stats.Outcome, cause string) {
 	for i := range c.all {
 		k := &c.all[i]
-		isLate := k.Kind == load.CheckTime && got.begun.Sub(got.Planned) > k.limit
+		isLate := k.Kind == load.CheckTime && got.firstByteAt.Sub(got.Planned) > k.limit
 		if isLate || k.Kind == load.CheckHeader && got.Header != nil && !k.hasHeader(got) {
 			return stats.Failed, k.failure
 		}
@@ -45,7 +45,7 @@ func (c *checks) foresee(got *Answer) (outcome stats.Outcome, cause string) {
 // example of the present outcome. A caller that changes the outcome must call it again.
 func (a *Answer) Explain() {
 	if a.exchanges != nil && a.exchanges.WantsExchange(a.step, a.Outcome, a.Status, a.Cause) {
-		a.Exchange = &load.Exchange{Exchange: a.describe(), Before: a.before}
+		a.Exchange = &load.Exchange{Exchange: a.describe(), Before: a.lastRedirect}
 	}
 }
 

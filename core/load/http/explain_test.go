@@ -26,7 +26,7 @@ func sendAndTally(t *testing.T, target load.Target) stats.Tally {
 	a.Target = target
 	require.NoError(t, a.Validate())
 	var tally load.Tally
-	require.NoError(t, engine(t).Run(t.Context(), newMachine(), a, target.WithoutSecrets(&tally)))
+	require.NoError(t, engine(t).Run(t.Context(), newRealTimeHost(), a, target.WithoutSecrets(&tally)))
 	var sum stats.Tally
 	tally.Drain(&sum)
 	require.EqualValues(t, 20, sum.Counts.Sent())
@@ -114,9 +114,9 @@ func TestAFailureBeforeAnyResponseSaysWhatIsKnown(t *testing.T) {
 func TestALateResponseIsKnownBeforeItsBodyIsRead(t *testing.T) {
 	var tally load.Tally
 	late := Answer{exchanges: &tally, checks: newChecks([]load.Check{{Kind: load.CheckTime, Want: "1ms"}})}
-	require.False(t, late.isWanted(http.StatusOK))
-	late.begun = late.Planned.Add(time.Second)
-	require.True(t, late.isWanted(http.StatusOK))
+	require.False(t, late.needsFullRead(http.StatusOK))
+	late.firstByteAt = late.Planned.Add(time.Second)
+	require.True(t, late.needsFullRead(http.StatusOK))
 }
 
 // With many failures of one kind, the later failures are read as cheaply as successful responses.

@@ -57,7 +57,7 @@ func TestAHostCanHaveAnotherAddress(t *testing.T) {
 		Method: "GET", URL: "http://example.com/", Resolve: []string{"example.com:80:127.0.0.1"},
 	})
 	require.NoError(t, err)
-	client, err := NewClient(t.Context(), newMachine(), Config{Targets: &rules})
+	client, err := NewClient(t.Context(), newRealTimeHost(), Config{Targets: &rules})
 	require.NoError(t, err)
 	defer client.Close()
 	require.ErrorContains(t, client.CheckTarget(t.Context(), request), "127.0.0.1 is not allowed",
@@ -90,7 +90,7 @@ func TestRedirectsMayLeadToANamedHostAndBack(t *testing.T) {
 			Headers: []load.Header{{Name: "authorization", Value: "Bearer secret"}, {Name: "cookie", Value: "sid=1"}},
 		})
 		require.NoError(t, err)
-		client, err := NewClient(t.Context(), newMachine(), Config{})
+		client, err := NewClient(t.Context(), newRealTimeHost(), Config{})
 		require.NoError(t, err)
 		jar, err := cookiejar.New(nil)
 		require.NoError(t, err)

@@ -32,8 +32,8 @@ const (
 	// ownWindow is our flow-control window: what a target may send without waiting. Bodies are discarded as they
 	// arrive, so it costs no memory.
 	ownWindow = math.MaxInt32
-	// lastStream is the id after which a connection takes no more requests, long before there are no ids left.
-	lastStream = 1 << 30
+	// lastStreamID is the id after which a connection takes no more requests, long before there are no ids left.
+	lastStreamID = 1 << 30
 )
 
 // shared is an HTTP/2 connection, which many requests share. A request queues its stream and waits for the stream to
@@ -53,12 +53,12 @@ type shared struct {
 	empty  time.Time // when active last fell to 0
 	silent silence
 
-	mu       sync.Mutex // guards the fields below, and the streams; the origin's lock is not taken under it
-	work     sync.Cond  // wakes the writer
-	framer   *http2.Framer
-	streams  map[uint32]*stream // streams that were written and have not ended
-	outgoing                    // the state of the writer
-	incoming                    // the state of the reader
+	mu         sync.Mutex // guards the fields below, and the streams; the origin's lock is not taken under it
+	wakeWriter sync.Cond  // wakes the writer
+	framer     *http2.Framer
+	streams    map[uint32]*stream // streams that were written and have not ended
+	outgoing                      // the state of the writer
+	incoming                      // the state of the reader
 }
 
 // newShared starts HTTP/2 on a connection, and waits for the target's settings: they limit the concurrent streams, and
@@ -66,8 +66,8 @@ type shared struct {
 // 6.5.2). The reader and the writer end when the connection is closed.
 func newShared(ctx context.Context, c *connection) (*shared, error) {
 	s := &shared{connection: c, streams: map[uint32]*stream{}, empty: time.Now()}
-	s.work.L, s.nextID, s.window, s.streamWindow = &s.mu, 1, firstWindow, firstWindow
-	s.maxHeaderList, s.settled = math.MaxUint32, make(chan error, 1)
+	s.wakeWriter.L, s.nextID, s.window, s.streamWindow = &s.mu, 1, firstWindow, firstWindow
+	s.maxHeaderList, s.settingsResult = math.MaxUint32, make(chan error, 1)
 	s.written, c.http2 = make(chan struct{}), s
 	s.limit.Store(defaultStreams)
 	s.encoder, s.decoder = hpack.NewEncoder(&s.block), hpack.NewDecoder(headerTable, s.addField)
@@ -85,7 +85,7 @@ func newShared(ctx context.Context, c *connection) (*shared, error) {
 	go s.writeFrames()
 	go s.readFrames()
 	select {
-	case err := <-s.settled:
+	case err := <-s.settingsResult:
 		return s, err
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -105,7 +105,7 @@ func (s *shared) refuseMore() {
 // tooLate returns the failure of a request that the connection did not write, because it had stopped taking requests.
 // Called under the lock.
 func (s *shared) tooLate() *failure {
-	return &failure{outcome: stats.Failed, cause: causeClosed, resends: resendsOfHTTP2, tooLate: s.nextID > 1}
+	return &failure{outcome: stats.Failed, cause: causeClosed, resends: resendsOfHTTP2, endedBeforeWrite: s.nextID > 1}
 }
 
 // end ends a stream, with a failure or with its response, and wakes its request. Called under the lock.
@@ -121,9 +121,9 @@ func (s *shared) end(st *stream, f *failure) {
 	st.done.Done()
 }
 
-// breakOff ends a stream that was written, and has no complete response. Called under the lock.
-func (s *shared) breakOff(st *stream, err error) {
-	if st.got.Status == 0 {
+// failStream ends a stream that was written, and has no complete response. Called under the lock.
+func (s *shared) failStream(st *stream, err error) {
+	if st.incomingReply.Status == 0 {
 		s.end(st, unanswered(err, false))
 		return
 	}
@@ -137,15 +137,15 @@ func (s *shared) breakOff(st *stream, err error) {
 // reset cancels a stream at the target. Called under the lock.
 func (s *shared) reset(st *stream) {
 	_ = s.framer.WriteRSTStream(st.id, http2.ErrCodeCancel)
-	s.work.Signal()
+	s.wakeWriter.Signal()
 }
 
 // silence detects a target that has stopped reading a connection. After a request on the connection has timed out, a
 // PING is sent; a live target acknowledges it.
 type silence struct {
-	since    time.Time // when a request timed out; zero if something was received afterwards
-	received uint64    // bytes that the connection had received at that time
-	before   bool      // nothing was received in the second half of that request's wait: see stream.noteTimeout
+	since         time.Time // when a request timed out; zero if something was received afterwards
+	received      uint64    // bytes that the connection had received at that time
+	beforeTimeout bool      // nothing was received in the second half of that request's wait: see stream.noteTimeout
 }
 
 // maxSilence is how long a response to a PING may take.
@@ -163,11 +163,11 @@ func (s *shared) isSilent() bool {
 // connection, no request joins the connection until it receives something. A carrier is what carries one request: here
 // a stream, and in HTTP/1.1 a connection.
 func (s *shared) join() carrier {
-	if s.isSilent() || s.silent.before || int64(s.active) >= s.limit.Load() {
+	if s.isSilent() || s.silent.beforeTimeout || int64(s.active) >= s.limit.Load() {
 		return nil
 	}
 	s.active++
-	return &stream{on: s}
+	return &stream{sharedConn: s}
 }
 
 // isOver reports whether a connection without a free stream will never get a free stream, because it was closed or the
@@ -178,11 +178,11 @@ func (s *shared) isOver() bool {
 
 // stream is one request on an HTTP/2 connection. Until it has ended, the connection's lock guards it and its response.
 type stream struct {
-	on      *shared // the connection that carries the stream
-	request *Request
-	got     *Answer // the response, as far as it has arrived
-	sent    core.Instant
-	done    sync.WaitGroup
+	sharedConn    *shared // the connection that carries the stream
+	request       *Request
+	incomingReply *Answer // the response, as far as it has arrived
+	sent          core.Instant
+	done          sync.WaitGroup
 
 	id      uint32   // 0 until the request is written
 	unsent  []byte   // the rest of the present part of the request's body
@@ -204,11 +204,11 @@ type stream struct {
 
 // send implements carrier.
 func (st *stream) send(r *Request, deadline time.Time, got *Answer) (body io.Reader, f *failure) {
-	s, client := st.on, st.on.origin.client
+	s, client := st.sharedConn, st.sharedConn.origin.client
 	if client.ctx.Err() != nil {
-		return nil, stopped(false) // Client.interrupt may have run before this connection existed
+		return nil, stoppedFailure(false) // Client.interrupt may have run before this connection existed
 	}
-	st.request, st.got, st.sent = r, got, client.env.Now()
+	st.request, st.incomingReply, st.sent = r, got, client.env.Now()
 	st.done.Add(1)
 	s.mu.Lock()
 	st.entered = true
@@ -219,7 +219,7 @@ func (st *stream) send(r *Request, deadline time.Time, got *Answer) (body io.Rea
 		s.end(st, s.tooLate())
 	default:
 		s.queued = append(s.queued, st)
-		s.work.Signal()
+		s.wakeWriter.Signal()
 	}
 	s.mu.Unlock()
 	timeout := time.AfterFunc(time.Until(deadline), st.expire)
@@ -239,7 +239,7 @@ func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
 // expire ends a stream that has timed out.
 func (st *stream) expire() {
-	s := st.on
+	s := st.sharedConn
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if st.ended {
@@ -249,18 +249,18 @@ func (st *stream) expire() {
 	if !s.pinged {
 		s.pinged = true
 		_ = s.framer.WritePing(false, [8]byte{})
-		s.work.Signal()
+		s.wakeWriter.Signal()
 	}
 	s.giveUp(st, os.ErrDeadlineExceeded)
 }
 
 // abort implements carrier.
 func (st *stream) abort() {
-	st.on.mu.Lock()
-	defer st.on.mu.Unlock()
+	st.sharedConn.mu.Lock()
+	defer st.sharedConn.mu.Unlock()
 	st.aborted = true
 	if st.entered && !st.ended {
-		st.on.giveUp(st, context.Canceled)
+		st.sharedConn.giveUp(st, context.Canceled)
 	}
 }
 
@@ -271,15 +271,15 @@ func (s *shared) giveUp(st *stream, why error) {
 		return
 	}
 	s.reset(st)
-	s.breakOff(st, why)
+	s.failStream(st, why)
 }
 
 // release implements carrier.
 func (st *stream) release(_ bool, to *load.Sample) {
-	s, o := st.on, st.on.origin
+	s, o := st.sharedConn, st.sharedConn.origin
 	o.mu.Lock()
 	defer o.unlock()
-	s.tcp.report(to)
+	s.tcp.addBytesTo(to)
 	if st.timedOut {
 		st.noteTimeout()
 	}
@@ -297,10 +297,10 @@ func (st *stream) release(_ bool, to *load.Sample) {
 // noteTimeout records that the request has timed out. If nothing was received in the second half of its wait, the
 // target has probably lost the connection. Called under the origin's lock.
 func (st *stream) noteTimeout() {
-	s := st.on
+	s := st.sharedConn
 	if !s.isSilent() && s.silent.since.IsZero() {
 		s.silent = silence{since: time.Now(), received: st.heard}
 	}
 	now, last := s.origin.client.env.Now(), core.Instant(s.lastRead.Load())
-	s.silent.before = s.silent.before || now.Sub(last) >= now.Sub(st.sent)/2
+	s.silent.beforeTimeout = s.silent.beforeTimeout || now.Sub(last) >= now.Sub(st.sent)/2
 }

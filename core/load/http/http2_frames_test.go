@@ -188,7 +188,7 @@ func TestAnHTTP2ConnectionIsReplacedBeforeItsIDsRunOut(t *testing.T) {
 	require.Equal(t, load.Sample{Status: 200}, one.exchange())
 	old := one.origin.shared[0]
 	old.mu.Lock()
-	old.nextID = lastStream - 1
+	old.nextID = lastStreamID - 1
 	old.mu.Unlock()
 	for range 3 {
 		require.Equal(t, load.Sample{Status: 200}, one.exchange())

@@ -22,8 +22,8 @@ const maxUnwritten = 4 << 20
 
 // incoming is the state of the reader of an HTTP/2 connection.
 type incoming struct {
-	settled  chan error // receives nil once the target's settings allow a stream, or else an error
-	consumed uint32     // bytes received since the connection's flow-control window was last extended
+	settingsResult chan error // receives nil once the target's settings allow a stream, or else an error
+	consumed       uint32     // bytes received since the connection's flow-control window was last extended
 
 	decoder    *hpack.Decoder
 	fields     []hpack.HeaderField // the fields of the current header
@@ -43,14 +43,14 @@ func (r timedReader) Read(b []byte) (int, error) {
 // readFrames reads until the connection fails or is closed, and then ends its streams.
 func (s *shared) readFrames() {
 	err := s.readSettings()
-	s.settled <- err
+	s.settingsResult <- err
 	for err == nil {
 		err = s.readFrame()
 	}
 	s.mu.Lock()
 	s.refuseMore()
 	for _, st := range s.streams {
-		s.breakOff(st, err)
+		s.failStream(st, err)
 	}
 	s.mu.Unlock()
 	s.goAway(codeOf(err))
@@ -148,7 +148,7 @@ func (s *shared) process(frame http2.Frame) (err error) {
 		return errMalformed
 	}
 	if s.unwritten.Len() > 0 || len(s.uploading) > 0 {
-		s.work.Signal()
+		s.wakeWriter.Signal()
 	}
 	return err
 }
@@ -179,7 +179,7 @@ func (s *shared) takeSetting(setting http2.Setting) error {
 func (s *shared) takeGoAway(last uint32) {
 	s.refuseMore()
 	for id, st := range s.streams {
-		if id > last && st.got.Status == 0 {
+		if id > last && st.incomingReply.Status == 0 {
 			s.end(st, &failure{outcome: stats.Failed, cause: causeGoAway, written: true, resends: resendsOfHTTP2})
 		}
 	}
@@ -190,8 +190,8 @@ func (s *shared) takeGoAway(last uint32) {
 func (s *shared) takeReset(st *stream, code http2.ErrCode) {
 	switch {
 	case st == nil:
-	case st.got.Status != 0:
-		s.breakOff(st, io.ErrUnexpectedEOF)
+	case st.incomingReply.Status != 0:
+		s.failStream(st, io.ErrUnexpectedEOF)
 	case code == http2.ErrCodeRefusedStream:
 		s.end(st, &failure{outcome: stats.Failed, cause: causeRefusedStream, written: true, resends: resendsOfHTTP2})
 	default:
@@ -225,14 +225,14 @@ func (s *shared) takeFragment(st *stream, fragment []byte, last bool) error {
 	if st == nil {
 		return nil
 	}
-	isTrailer := st.got.Status != 0
+	isTrailer := st.incomingReply.Status != 0
 	switch head, ok := parseHead(s.fields); {
 	case isTrailer && s.endsStream && areValid(s.fields):
 	case isTrailer || !ok || head.status < http.StatusOK && s.endsStream:
 		s.refuse(st)
 		return nil
 	case head.status >= http.StatusOK:
-		st.got.begun = core.Instant(s.lastRead.Load())
+		st.incomingReply.firstByteAt = core.Instant(s.lastRead.Load())
 		st.takeHeader(head, s.fields[1:])
 	}
 	if s.endsStream {
@@ -243,18 +243,18 @@ func (s *shared) takeFragment(st *stream, fragment []byte, last bool) error {
 
 // takeHeader begins the response. It builds a map of the header fields only if they will be read.
 func (st *stream) takeHeader(head responseHead, fields []hpack.HeaderField) {
-	got, status := st.got, head.status
+	got, status := st.incomingReply, head.status
 	got.Status, st.keep, st.length = status, got.keep, head.length
 	if st.request.target.Method == http.MethodHead || status == http.StatusNotModified ||
 		status == http.StatusNoContent {
 		st.length = 0 // whatever the header says (RFC 9113, 8.1.1)
 	}
-	if !got.noHeader || head.hasCookie || isRedirect(status) || got.keep > 0 || got.isWanted(status) {
+	if !got.noHeader || head.hasCookie || isRedirect(status) || got.keep > 0 || got.needsFullRead(status) {
 		got.Header = make(http.Header, len(fields))
 		for _, field := range fields {
 			got.Header.Add(field.Name, field.Value)
 		}
-		if st.keep < load.MaxExchangeBody && got.isWanted(status) {
+		if st.keep < load.MaxExchangeBody && got.needsFullRead(status) {
 			st.keep = load.MaxExchangeBody
 		}
 	}
@@ -263,7 +263,7 @@ func (st *stream) takeHeader(head responseHead, fields []hpack.HeaderField) {
 
 // maxAnswer returns how many bytes of the response's body are read at most.
 func (st *stream) maxAnswer() int64 {
-	return st.request.maxAnswer(st.on.origin.client.config.MaxAnswer)
+	return st.request.maxAnswer(st.sharedConn.origin.client.config.MaxAnswer)
 }
 
 // takeData handles a DATA frame: it counts the bytes, and keeps as much of the body as the request asks for.
@@ -276,7 +276,7 @@ func (s *shared) takeData(st *stream, f *http2.DataFrame) {
 	if st == nil {
 		return
 	}
-	data, got := f.Data(), st.got
+	data, got := f.Data(), st.incomingReply
 	st.received += int64(len(data))
 	if got.Status == 0 || st.length >= 0 && st.received > st.length {
 		s.refuse(st)
@@ -297,12 +297,12 @@ func (s *shared) complete(st *stream) {
 		s.reset(st)
 	}
 	if st.received < st.length {
-		s.breakOff(st, io.ErrUnexpectedEOF)
+		s.failStream(st, io.ErrUnexpectedEOF)
 		return
 	}
-	st.got.Whole = st.keep > 0 && st.received <= int64(st.keep)
-	if st.got.Whole && st.got.Body == nil {
-		st.got.Body = []byte{}
+	st.incomingReply.Whole = st.keep > 0 && st.received <= int64(st.keep)
+	if st.incomingReply.Whole && st.incomingReply.Body == nil {
+		st.incomingReply.Body = []byte{}
 	}
 	s.end(st, nil)
 }
@@ -310,5 +310,5 @@ func (s *shared) complete(st *stream) {
 // refuse ends a stream whose response is malformed (RFC 9113, 8.1.1).
 func (s *shared) refuse(st *stream) {
 	_ = s.framer.WriteRSTStream(st.id, http2.ErrCodeProtocol)
-	s.breakOff(st, errMalformed)
+	s.failStream(st, errMalformed)
 }

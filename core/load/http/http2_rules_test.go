@@ -16,7 +16,7 @@ import (
 
 // serveFrames starts an HTTP/2 server without TLS, and returns a client for it. The server sends the settings in first,
 // and then calls on with each frame that it receives.
-func serveFrames(t *testing.T, first []http2.Setting, on func(*h2Conn, http2.Frame)) *single {
+func serveFrames(t *testing.T, first []http2.Setting, on func(*h2Conn, http2.Frame)) *requestRepeater {
 	url := serveRaw(t, func(conn net.Conn, from *bufio.Reader) {
 		_, _ = io.CopyN(io.Discard, from, int64(len(http2.ClientPreface)))
 		c := &h2Conn{Framer: http2.NewFramer(conn, from), Conn: conn}

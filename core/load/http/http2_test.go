@@ -17,14 +17,14 @@ import (
 )
 
 // clientFor returns a client and a request to url, with settings changed by edit.
-func clientFor(t *testing.T, url string, edit func(*load.Target)) *single {
+func clientFor(t *testing.T, url string, edit func(*load.Target)) *requestRepeater {
 	s := testClient(t, url)
 	target := s.request.target
 	edit(&target)
 	require.NoError(t, target.Validate())
 	r, err := NewRequest(target)
 	require.NoError(t, err)
-	return &single{client: s.client, request: r, origin: s.client.originOf(r)}
+	return &requestRepeater{client: s.client, request: r, origin: s.client.originOf(r)}
 }
 
 // shortTimeout is for requests that get no response. On a busy machine, a shorter timeout could end before they are
@@ -60,7 +60,7 @@ func TestASlowHTTP2ConnectionIsKept(t *testing.T) {
 	one.request.target.Timeout = shortTimeout
 	require.Equal(t, load.CauseTimeout, one.exchange().Cause)
 	slow := one.origin.shared[0]
-	for slow.silent.before && slow.tcp.received.Load() == slow.silent.received {
+	for slow.silent.beforeTimeout && slow.tcp.received.Load() == slow.silent.received {
 		runtime.Gosched() // until the PING is acknowledged
 	}
 	one.request.target.Timeout = time.Minute

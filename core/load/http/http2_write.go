@@ -49,7 +49,7 @@ func (s *shared) writeFrames() {
 	for !s.stopped {
 		s.collect()
 		if s.unwritten.Len() == 0 {
-			s.work.Wait()
+			s.wakeWriter.Wait()
 			// One read may wake many virtual users. Yield to them, so that their next requests share a write.
 			s.mu.Unlock()
 			runtime.Gosched()
@@ -60,7 +60,7 @@ func (s *shared) writeFrames() {
 		frames, s.unwritten = s.unwritten, frames
 		if s.leaving { // these frames end with GOAWAY
 			s.stopped = true
-			_ = s.SetWriteDeadline(time.Now().Add(maxClosing)) // an error will show when writing
+			_ = s.SetWriteDeadline(time.Now().Add(closeTimeout)) // an error will show when writing
 		}
 		s.mu.Unlock()
 		_, err := s.Write(frames.Bytes())
@@ -79,9 +79,9 @@ func (s *shared) goAway(code http2.ErrCode) {
 	if !s.leaving {
 		s.leaving = true
 		s.refuseMore()
-		_ = s.framer.WriteGoAway(0, code, nil)             // the target has opened no stream
-		_ = s.SetWriteDeadline(time.Now().Add(maxClosing)) // for a write that is blocked
-		s.work.Signal()
+		_ = s.framer.WriteGoAway(0, code, nil)               // the target has opened no stream
+		_ = s.SetWriteDeadline(time.Now().Add(closeTimeout)) // for a write that is blocked
+		s.wakeWriter.Signal()
 	}
 	s.mu.Unlock()
 	<-s.written
@@ -94,7 +94,7 @@ func (s *shared) collect() {
 		s.queued[0], s.queued = nil, s.queued[1:]
 		s.open(st)
 	}
-	if s.nextID > lastStream {
+	if s.nextID > lastStreamID {
 		s.refuseMore()
 	}
 	s.uploading = slices.DeleteFunc(s.uploading, func(st *stream) bool {

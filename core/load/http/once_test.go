@@ -26,9 +26,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// counted returns the statistics of the samples that the test's recorder b has got, without bytes, connections and
+// tallyOf returns the statistics of the samples that the test's recorder b has got, without bytes, connections and
 // phase times.
-func counted(b *book) (sum stats.Tally) {
+func tallyOf(b *callRecorder) (sum stats.Tally) {
 	for _, s := range b.samples {
 		sum.Sent(withoutTraffic(s).Measured())
 	}
@@ -42,32 +42,33 @@ func withoutTraffic(s load.Sample) load.Sample {
 }
 
 // causes returns how often each cause occurred.
-func causes(b *book) map[string]uint64 {
+func causes(b *callRecorder) map[string]uint64 {
 	found := map[string]uint64{}
-	for _, c := range counted(b).Causes {
+	for _, c := range tallyOf(b).Causes {
 		found[c.String()] = c.Count
 	}
 	return found
 }
 
-// single sends the same request again and again to one origin, directly through a Client instead of a load engine.
-type single struct {
+// requestRepeater sends the same request again and again to one origin, directly through a Client instead of a load
+// engine.
+type requestRepeater struct {
 	client  *Client
 	request *Request
 	origin  *origin
 }
 
-func testClient(t *testing.T, url string) *single {
+func testClient(t *testing.T, url string) *requestRepeater {
 	r, err := NewRequest(assignment(url, 1, time.Second).Target)
 	require.NoError(t, err)
-	c, err := NewClient(t.Context(), newMachine(), Config{})
+	c, err := NewClient(t.Context(), newRealTimeHost(), Config{})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
-	return &single{client: c, request: r, origin: c.originOf(r)}
+	return &requestRepeater{client: c, request: r, origin: c.originOf(r)}
 }
 
 // exchange sends the request, and returns how it ended without the times and the traffic.
-func (s *single) exchange() load.Sample {
+func (s *requestRepeater) exchange() load.Sample {
 	sample := withoutTraffic(s.client.Do(Call{Request: s.request}).Sample)
 	sample.Planned, sample.Sent, sample.End = 0, 0, 0
 	return sample
@@ -200,9 +201,9 @@ func TestARequestThatWasReadIsNeverSentAgain(t *testing.T) {
 	})
 	a := assignment(url, 1000, time.Hour)
 	a.MaxInFlight = 1
-	b := &book{}
+	b := &callRecorder{}
 	runUntil(t, 20, a, b)
-	sum := counted(b).Counts
+	sum := tallyOf(b).Counts
 	require.EqualValues(t, received.Load(), sum.Sent())
 	require.Positive(t, dropped.Load())
 	require.EqualValues(t, dropped.Load(), sum.Unknown)
@@ -226,7 +227,7 @@ func TestAStreamThatTheTargetResetIsNotSentAgain(t *testing.T) {
 			_ = c.WriteRSTStream(stream, code)
 			return false
 		})
-		b := &book{}
+		b := &callRecorder{}
 		require.NoError(t, run(t, t.Context(), h2Assignment(s.url, 1000, 20*time.Millisecond), b))
 		require.EqualValues(t, 20, s.received.Load(), code)
 		require.Equal(t, map[string]uint64{cause: 20}, causes(b), code)
@@ -264,10 +265,10 @@ func TestAStreamThatTheTargetRefusedIsSentAgain(t *testing.T) {
 	})
 	a := h2Assignment(s.url, 1000, 20*time.Millisecond)
 	a.MaxInFlight = 1
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), a, b))
-	sum := counted(b).Counts
-	require.EqualValues(t, b.released, sum.OK) // released counts the arrivals that were started
+	sum := tallyOf(b).Counts
+	require.EqualValues(t, b.releasedCount, sum.OK) // released counts the arrivals that were started
 	require.Equal(t, sum.OK, sum.Resent)
 }
 
@@ -323,9 +324,9 @@ func TestRequestsAfterTheLastStreamOfAGoAwayUseAnotherConnection(t *testing.T) {
 		processed.Add(1)
 		return true
 	})
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), h2Assignment(s.url, 1000, 50*time.Millisecond), b))
-	sum := counted(b).Counts
+	sum := tallyOf(b).Counts
 	require.Equal(t, stats.Counts{OK: 50, Resent: sum.Resent, Started: 50}, sum)
 	require.Positive(t, sum.Resent)
 	require.EqualValues(t, 50, processed.Load(), "each arrival once")
@@ -394,7 +395,7 @@ func TestRequestsThatWaitForAConnectionFailWithIt(t *testing.T) {
 	for range requests {
 		all.Go(func() { require.Equal(t, causeAuthority, one.exchange().Cause) })
 	}
-	for one.origin.users.Load() < 1+requests { // the test itself is the first user of the origin
+	for one.origin.requestsInFlight.Load() < 1+requests { // the test itself is the first user of the origin
 		runtime.Gosched()
 	}
 	close(waiting)
@@ -405,7 +406,7 @@ func TestRequestsThatWaitForAConnectionFailWithIt(t *testing.T) {
 // A URL can have a different host for each row of a data file.
 func TestTheNumberOfOriginsIsBounded(t *testing.T) {
 	url, received := serve(t, func(http.ResponseWriter, *http.Request) {})
-	c, err := NewClient(t.Context(), newMachine(), Config{})
+	c, err := NewClient(t.Context(), newRealTimeHost(), Config{})
 	require.NoError(t, err)
 	defer c.Close()
 	c.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) {
@@ -442,8 +443,8 @@ func TestTheNumberOfConnectionsIsBoundedWhileTheTargetStalls(t *testing.T) {
 			}
 			a := h2Assignment(url, 2000, 300*time.Millisecond)
 			a.MaxInFlight, a.Target.Timeout = 10, 10*time.Millisecond
-			b := &book{}
-			require.NoError(t, e.Run(t.Context(), newMachine(), a, b))
+			b := &callRecorder{}
+			require.NoError(t, e.Run(t.Context(), newRealTimeHost(), a, b))
 			require.LessOrEqual(t, maxOpen.Load(), int64(2*a.MaxInFlight))
 			require.Zero(t, open.Load(), "all are closed at the end")
 			require.Positive(t, b.notStarted)

@@ -32,19 +32,19 @@ type carrier interface {
 // that surplus connections stay idle. With HTTP/2 requests share a connection, up to the number that the target allows.
 type origin struct {
 	originKey
-	client   *Client
-	tls      *tls.Config  // nil: no TLS
-	users    atomic.Int64 // requests in flight to the origin
-	lastUse  uint64       // a number from Client.uses; the client's lock guards it
-	mu       sync.Mutex   // released with unlock
-	idle     []*connection
-	shared   []*shared        // the HTTP/2 connections
-	version  load.HTTPVersion // what the target speaks; HTTPAuto until it is known
-	making   *making          // the connection in progress that other requests wait for; nil if there is none
-	open     uint32           // connections that are open or being made, at most originKey.connections
-	waiting  turns            // requests that wait for a connection
-	timerSet bool             // a timer will wake the next waiting request: see wait
-	dropped  []*connection    // closed by unlock
+	client           *Client
+	tls              *tls.Config  // nil: no TLS
+	requestsInFlight atomic.Int64 // requests in flight to the origin
+	lastUse          uint64       // a number from Client.uses; the client's lock guards it
+	mu               sync.Mutex   // released with unlock
+	idle             []*connection
+	shared           []*shared        // the HTTP/2 connections
+	version          load.HTTPVersion // what the target speaks; HTTPAuto until it is known
+	making           *making          // the connection in progress that other requests wait for; nil if there is none
+	open             uint32           // connections that are open or being made, at most originKey.connections
+	waiting          turns            // requests that wait for a connection
+	timerSet         bool             // a timer will wake the next waiting request: see wait
+	dropped          []*connection    // closed by unlock
 	// closesAfter is the shortest idle time after which the target closed a connection, in nanoseconds; 0 if it closed
 	// none. The origins of all users share it, so that only one user has to lose a request to learn it.
 	closesAfter *atomic.Int64
@@ -65,16 +65,16 @@ type originKey struct {
 	proxy           proxy
 	insecure        bool
 	certificates    uint64 // a hash, since certificates can be long and every request looks up its origin
-	wanted          load.HTTPVersion
+	wantedVersion   load.HTTPVersion
 	noKeepAlive     bool
 	connections     uint32 // the maximum; 0: as many as requests are in flight
 }
 
 func newOrigin(c *Client, r *Request) *origin {
 	o := &origin{client: c, originKey: r.origin, closesAfter: new(atomic.Int64)}
-	o.version = o.wanted
+	o.version = o.wantedVersion
 	if r.url.Scheme == "https" {
-		o.tls = trust(r.target)
+		o.tls = tlsConfigFor(r.target)
 		o.tls.ServerName, _, _ = net.SplitHostPort(r.address)
 	} else if o.version == load.HTTPAuto {
 		o.version = load.HTTP1
@@ -111,8 +111,8 @@ func (o *origin) unlock() {
 // drop removes a connection. It counts as open until it is closed. Called under the lock.
 func (o *origin) drop(c *connection) { o.dropped = append(o.dropped, c) }
 
-// closed is called when a connection that was dropped is closed.
-func (o *origin) closed() {
+// noteClosed is called when a connection that was dropped is closed.
+func (o *origin) noteClosed() {
 	o.mu.Lock()
 	defer o.unlock()
 	o.open--
@@ -165,7 +165,7 @@ func (o *origin) await(signal <-chan struct{}, deadline time.Time, late *failure
 	case <-timeout.C:
 		return late
 	case <-o.client.ctx.Done():
-		return stopped(false)
+		return stoppedFailure(false)
 	}
 }
 
@@ -328,7 +328,7 @@ func (o *origin) connect(deadline time.Time, to *load.Sample) (carrier, *failure
 	if err != nil {
 		f = unconnected(err)
 		if o.client.ctx.Err() != nil {
-			f = stopped(false)
+			f = stoppedFailure(false)
 		}
 	}
 	o.made(f)

@@ -17,7 +17,7 @@ const maxSearched = 64 << 10
 // provider extracts the values that a job file asks for under "provide", such as a login token, from responses. It
 // reports each value once in a run of the engine. A nil provider extracts nothing.
 type provider struct {
-	pass    func(load.Value)               // reports a value
+	onValue func(load.Value)               // reports a value
 	missing atomic.Pointer[[]load.Provide] // the values that were not found yet; nil: none
 	mu      sync.Mutex                     // held to change missing
 }
@@ -26,7 +26,7 @@ func newProvider(a load.Assignment) *provider {
 	if len(a.Target.Provide) == 0 || a.Provided == nil {
 		return nil
 	}
-	p := &provider{pass: a.Provided}
+	p := &provider{onValue: a.Provided}
 	p.missing.Store(&a.Target.Provide)
 	return p
 }
@@ -34,16 +34,16 @@ func newProvider(a load.Assignment) *provider {
 // isSearching reports whether responses are still searched, so that their bodies must be kept for take.
 func (p *provider) isSearching() bool { return p != nil && p.missing.Load() != nil }
 
-// take searches an OK response for the values that are still missing. Responses are searched in parallel, because
+// extract searches an OK response for the values that are still missing. Responses are searched in parallel, because
 // decoding a response can take long.
-func (p *provider) take(got *Answer) {
+func (p *provider) extract(got *Answer) {
 	missing := p.missing.Load()
 	if missing == nil {
 		return
 	}
 	if found := search(*got, *missing); len(found) > 0 {
 		for _, v := range p.first(found) {
-			p.pass(v)
+			p.onValue(v)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func provided(t *testing.T, url string, provides ...load.Provide) map[string]str
 		require.NotContains(t, found, v.Name, "the value was provided twice")
 		found[v.Name] = v.Value
 	}
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Len(t, b.samples, 100)
 	return found
@@ -203,7 +203,7 @@ func TestResponsesAreSearchedWithoutTheLock(t *testing.T) {
 	p := newProvider(a)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.take(&Answer{Body: []byte(`{"id": 1}`), Whole: true}) // does not return if it needs the lock
+	p.extract(&Answer{Body: []byte(`{"id": 1}`), Whole: true}) // does not return if it needs the lock
 }
 
 func TestAnExtractorNeedsResponseHeadersOnlyForHeadersAndCookies(t *testing.T) {

@@ -52,11 +52,11 @@ func proxyOf(t load.Target) proxy {
 	return p
 }
 
-// namesURL reports whether requests to the origin have an absolute URL in their request line.
-func (k originKey) namesURL() bool { return k.proxy.address != "" && !k.needsTunnel() }
+// usesAbsoluteURL reports whether requests to the origin have an absolute URL in their request line.
+func (k originKey) usesAbsoluteURL() bool { return k.proxy.address != "" && !k.needsTunnel() }
 
 func (k originKey) needsTunnel() bool {
-	return k.proxy.address != "" && (k.scheme == "https" || k.wanted == load.HTTP2)
+	return k.proxy.address != "" && (k.scheme == "https" || k.wantedVersion == load.HTTP2)
 }
 
 // isForProxy reports whether a header is meant for the request's proxy, and not for its origin.

@@ -17,8 +17,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// playedAnswer is the canned response that a fake target sends to each request.
-type playedAnswer struct {
+// cannedResponse is the canned response that a fake target sends to each request.
+type cannedResponse struct {
 	text   string
 	method string      // the request's method; empty: GET
 	ends   bool        // the target then closes the connection
@@ -26,13 +26,13 @@ type playedAnswer struct {
 	reused bool        // the connection is used again
 }
 
-// played returns HTTP/1.1 responses (RFC 9112), valid and malformed. The client reads a body to its end only if it has
-// at most 99 bytes.
-func played() []playedAnswer {
+// cannedResponses returns HTTP/1.1 responses (RFC 9112), valid and malformed. The client reads a body to its end only
+// if it has at most 99 bytes.
+func cannedResponses() []cannedResponse {
 	const line = "HTTP/1.1 200 OK\r\n"
 	long := func(n int) string { return strings.Repeat("a", n) }
 	good, malformed := load.Sample{Status: 200}, load.Sample{Outcome: stats.Failed, Cause: causeMalformed}
-	return []playedAnswer{
+	return []cannedResponse{
 		{text: okAnswer, want: good, reused: true},
 		{text: line + "Content-Encoding: gzip\r\nSet-Cookie: a=b\r\nContent-Length: 2\r\n\r\nok",
 			want: good, reused: true},
@@ -77,7 +77,7 @@ func played() []playedAnswer {
 }
 
 // dial connects to a fake target that writes the response in parts of the given size. It works in virtual time.
-func (p playedAnswer) dial(size int) dialer {
+func (p cannedResponse) dial(size int) dialer {
 	return func(context.Context, string, string) (net.Conn, error) {
 		near, far := net.Pipe()
 		go func() {
@@ -93,7 +93,7 @@ func (p playedAnswer) dial(size int) dialer {
 	}
 }
 
-func (p playedAnswer) writeTo(conn net.Conn, size int) {
+func (p cannedResponse) writeTo(conn net.Conn, size int) {
 	for rest := p.text; rest != ""; rest = rest[min(size, len(rest)):] {
 		if _, err := io.WriteString(conn, rest[:min(size, len(rest))]); err != nil {
 			return
@@ -102,7 +102,7 @@ func (p playedAnswer) writeTo(conn net.Conn, size int) {
 }
 
 // measure returns the samples of three requests whose responses arrive in parts of the given size.
-func (p playedAnswer) measure(t *testing.T, size int, statusOnly bool) (samples []load.Sample) {
+func (p cannedResponse) measure(t *testing.T, size int, statusOnly bool) (samples []load.Sample) {
 	target := assignment("http://127.0.0.1/", 1, time.Second).Target
 	target.MaxAnswer = 100
 	if p.method != "" {
@@ -111,7 +111,7 @@ func (p playedAnswer) measure(t *testing.T, size int, statusOnly bool) (samples 
 	request, err := NewRequest(target)
 	require.NoError(t, err)
 	synctest.Test(t, func(t *testing.T) {
-		c := newClient(t.Context(), newMachine(), Config{MaxAnswer: 1 << 20, MaxIdle: 1}, p.dial(size))
+		c := newClient(t.Context(), newRealTimeHost(), Config{MaxAnswer: 1 << 20, MaxIdle: 1}, p.dial(size))
 		defer c.Close()
 		for range 3 {
 			samples = append(samples, c.Do(Call{Request: request, StatusOnly: statusOnly}).Sample)
@@ -123,7 +123,7 @@ func (p playedAnswer) measure(t *testing.T, size int, statusOnly bool) (samples 
 // Plain responses take a fast path if only the status is needed. Neither the fast path nor the parts in which a
 // response arrives change what is measured.
 func TestResponsesMeanTheSameHoweverTheyAreRead(t *testing.T) {
-	for _, p := range played() {
+	for _, p := range cannedResponses() {
 		shown := p.text[:min(len(p.text), 200)]
 		for _, size := range []int{len(p.text)/50 + 1, len(p.text)/2 + 1, len(p.text) + 1} {
 			full, brief := p.measure(t, size, false), p.measure(t, size, true)

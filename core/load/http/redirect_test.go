@@ -52,11 +52,11 @@ func TestRedirectsAreFollowedUpToTheConfiguredLimit(t *testing.T) {
 		received.Store(0)
 		a := assignment(url+c.path, 1000, 10*time.Millisecond)
 		a.Target.Redirects = c.redirects
-		b := &book{}
+		b := &callRecorder{}
 		require.NoError(t, run(t, t.Context(), a, b))
 		require.Equal(t, map[string]uint64{c.cause: 10}, causes(b), "%+v", c)
 		require.Equal(t, 10, b.outcomes()[c.outcome], "%+v", c)
-		sum := counted(b).Counts
+		sum := tallyOf(b).Counts
 		require.Equal(t, 10*c.followed, sum.Followed, "%+v", c)
 		require.EqualValues(t, received.Load(), sum.Sent()+sum.Followed, "%+v", c)
 	}
@@ -119,13 +119,13 @@ func TestUnicodeAndPunycodeNamesAreTheSameHost(t *testing.T) {
 	}
 }
 
-// seen is what a server received.
-type seen struct {
+// requestLog is what a server received.
+type requestLog struct {
 	mu    sync.Mutex
 	lines []string
 }
 
-func (s *seen) add(r *http.Request) {
+func (s *requestLog) add(r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -139,7 +139,7 @@ func TestARedirectedRequestIsWhatABrowserSends(t *testing.T) {
 		301: "GET h /next  a=1; s=2", 302: "GET h /next  a=1; s=2", 303: "GET h /next  a=1; s=2",
 		307: "POST h /next text/plain a=1; s=2 body", 308: "POST h /next text/plain a=1; s=2 body",
 	} {
-		var got seen
+		var got requestLog
 		target, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 			got.add(r)
 			if r.URL.Path != "/next" {
@@ -154,7 +154,7 @@ func TestARedirectedRequestIsWhatABrowserSends(t *testing.T) {
 			{Name: "host", Value: "h"}, {Name: "content-type", Value: "text/plain"},
 			{Name: "cookie", Value: "s=1; a=1"},
 		}
-		b := &book{}
+		b := &callRecorder{}
 		require.NoError(t, run(t, t.Context(), a, b))
 		require.Equal(t, []string{"POST h / text/plain s=1; a=1 body", want}, got.lines, status)
 	}
@@ -163,7 +163,7 @@ func TestARedirectedRequestIsWhatABrowserSends(t *testing.T) {
 // A login can set cookies for other paths than the path of the page to which it redirects (RFC 6265, 5.1.4).
 func TestCookiesAreSentToTheirPathsInRedirects(t *testing.T) {
 	for _, withJar := range []bool{false, true} {
-		var got seen
+		var got requestLog
 		target, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 			got.add(r)
 			switch r.URL.Path {
@@ -203,7 +203,7 @@ func TestARedirectToTheHostOfTheHeaderStaysAtTheTarget(t *testing.T) {
 	defer secure.Close()
 	at, err := url.Parse(secure.URL)
 	require.NoError(t, err)
-	var got seen
+	var got requestLog
 	target, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		got.add(r)
 		switch r.URL.Path {
@@ -216,7 +216,7 @@ func TestARedirectToTheHostOfTheHeaderStaysAtTheTarget(t *testing.T) {
 	a := assignment(target, 1, time.Second)
 	a.Target.Redirects, a.Target.Insecure = 2, true
 	a.Target.Headers = []load.Header{{Name: "Host", Value: "shop.test"}}
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Equal(t, map[string]uint64{"status 200": 1}, causes(b))
 	require.Equal(t, []string{"GET shop.test /", "GET shop.test /a"}, got.lines)
@@ -254,7 +254,7 @@ func TestALocationIsEncodedAndKeepsItsEscapes(t *testing.T) {
 
 func TestCookiesAreSentBackAsTheyWereSet(t *testing.T) {
 	cookies := []string{"a=reader,writer", "b=two words", `c="quoted"`, `d={"id":"\1"}`, "e=é", "f[0]=", `g="`}
-	var got seen
+	var got requestLog
 	target, _ := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/" {
 			got.add(r)

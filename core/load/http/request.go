@@ -51,7 +51,7 @@ func (r *Request) Refill(t *load.Target) (*Request, error) {
 		return nil, err
 	}
 	u, checks := r.url, r.checks
-	if slices.ContainsFunc(t.Checks, isFilled) {
+	if slices.ContainsFunc(t.Checks, hadPlaceholders) {
 		checks = newChecks(t.Checks)
 	}
 	if checks.invalid != nil {
@@ -95,7 +95,7 @@ func requestTo(u *url.URL, t load.Target, checks *checks) (*Request, error) {
 	}
 	r.origin = originKey{
 		scheme: u.Scheme, address: r.address, connectTo: t.ConnectTo(r.address), insecure: t.Insecure,
-		certificates: hashOf(t.CA, t.Certificate), wanted: t.Version,
+		certificates: hashOf(t.CA, t.Certificate), wantedVersion: t.Version,
 		noKeepAlive: t.NoKeepAlive, connections: t.Connections,
 	}
 	r.origin.proxy = proxyOf(t)
@@ -205,11 +205,11 @@ func (r *Request) write() []byte {
 		}
 	}
 	add(r.target.Method, " ")
-	if r.origin.namesURL() {
+	if r.origin.usesAbsoluteURL() {
 		add("http://", r.address)
 	}
 	add(r.url.RequestURI(), " HTTP/1.1\r\n", name, ": ", r.host, "\r\n")
-	if r.origin.namesURL() && r.origin.proxy.authorization != "" {
+	if r.origin.usesAbsoluteURL() && r.origin.proxy.authorization != "" {
 		add(proxyAuthorization, ": ", r.origin.proxy.authorization, "\r\n")
 	}
 	if r.target.NoKeepAlive {

@@ -17,7 +17,7 @@ func (c *Client) retry(call *Call, got *Answer) {
 		}
 		failed := *got
 		got.Outcome, got.Reason, got.Cause, got.Err = 0, 0, "", nil
-		got.redirects, got.before = nil, nil
+		got.redirects, got.lastRedirect = nil, nil
 		if c.exchange(call, got) {
 			got.checks.judge(got)
 		}

@@ -8,12 +8,12 @@ import (
 
 // sender sends a plan's request and records how it ended. All goroutines that send share it.
 type sender struct {
-	client   *Client
-	request  *Request
-	to       load.Recorder
-	requests load.RequestRecorder  // sender.to, if it implements this interface; otherwise nil
-	explains load.ExchangeRecorder // sender.to, if it implements this interface; otherwise nil
-	provider *provider
+	client      *Client
+	request     *Request
+	to          load.Recorder
+	requests    load.RequestRecorder  // sender.to, if it implements this interface; otherwise nil
+	exchangesTo load.ExchangeRecorder // sender.to, if it implements this interface; otherwise nil
+	provider    *provider
 }
 
 // send sends one request and records how it ended.
@@ -22,16 +22,16 @@ func (s *sender) send(arrival arrivals.Arrival) {
 	searching := s.provider.isSearching()
 	// Counts records the request when it is about to be written.
 	call := Call{
-		Request: s.request, Planned: arrival.Planned, StatusOnly: !searching, Counts: s.requests, Exchanges: s.explains,
+		Request: s.request, Planned: arrival.Planned, StatusOnly: !searching, Counts: s.requests, Exchanges: s.exchangesTo,
 	}
 	if searching {
 		call.Keep = maxSearched
 	}
-	got := answers.Get().(*Answer)
+	got := answerPool.Get().(*Answer)
 	s.client.do(&call, got)
 	s.record(got, searching)
 	*got = Answer{}
-	answers.Put(got)
+	answerPool.Put(got)
 }
 
 // record is separate from send, so that its copies of the response are not on the stack while thousands of requests
@@ -40,7 +40,7 @@ func (s *sender) send(arrival arrivals.Arrival) {
 //go:noinline
 func (s *sender) record(got *Answer, searching bool) {
 	if searching && got.Outcome == stats.OK {
-		s.provider.take(got)
+		s.provider.extract(got)
 	}
 	s.to.Done(got.Sample)
 }

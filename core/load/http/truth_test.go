@@ -48,7 +48,7 @@ func (k *knownTarget) dial(context.Context, string, string) (net.Conn, error) {
 // measure sends a plan's requests on time, and returns what was measured.
 func (k *knownTarget) measure(t *testing.T, plan load.Plan) (measured stats.Tally) {
 	k.began = time.Now()
-	m := newMachine()
+	m := newRealTimeHost()
 	a := load.Assignment{Plan: plan, Target: assignment("http://127.0.0.1/", 1, time.Second).Target}
 	request, err := NewRequest(a.Target)
 	require.NoError(t, err)

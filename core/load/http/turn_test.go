@@ -23,7 +23,7 @@ func TestARequestGetsTheStreamOfAnAbandonedRequest(t *testing.T) {
 	server.Config.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: 1}
 	server.StartTLS()
 	defer server.Close()
-	to := func(path string, timeout time.Duration) *single {
+	to := func(path string, timeout time.Duration) *requestRepeater {
 		return clientFor(t, server.URL+path, func(target *load.Target) {
 			target.Insecure, target.Connections, target.Timeout = true, 1, timeout
 		})

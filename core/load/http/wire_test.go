@@ -75,7 +75,7 @@ func TestRequestHasNoExtraHeaders(t *testing.T) {
 			a := assignment(url, 1, time.Second)
 			c.target.URL, c.target.Timeout = url+"/a?b=c", time.Minute
 			a.Target = c.target
-			b := &book{}
+			b := &callRecorder{}
 			require.NoError(t, run(t, t.Context(), a, b))
 			require.Equal(t, [5]int{1, 0, 0}, b.outcomes())
 			require.Equal(t, 204, b.samples[0].Status)
@@ -91,7 +91,7 @@ func TestHostHeaderReplacesTheHost(t *testing.T) {
 	url, requests := listen(t)
 	a := assignment(url, 1, time.Second)
 	a.Target.Headers = []load.Header{{Name: "Host", Value: "shop.example"}}
-	require.NoError(t, run(t, t.Context(), a, &book{}))
+	require.NoError(t, run(t, t.Context(), a, &callRecorder{}))
 	require.Contains(t, <-requests, "\r\nHost: shop.example\r\n")
 }
 
@@ -99,7 +99,7 @@ func TestARedirectIsAnOrdinaryResponse(t *testing.T) {
 	url, received := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/elsewhere", http.StatusFound)
 	})
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), assignment(url, 1000, 20*time.Millisecond), b))
 	require.Equal(t, [5]int{20, 0, 0}, b.outcomes())
 	require.EqualValues(t, 20, received.Load())
@@ -116,8 +116,8 @@ func TestResponseIsReadOnlyUpToTheSizeLimit(t *testing.T) {
 	})
 	e, err := New(Config{MaxAnswer: 1 << 20})
 	require.NoError(t, err)
-	b := &book{}
-	require.NoError(t, e.Run(t.Context(), newMachine(), assignment(url, 1000, 3*time.Millisecond), b))
+	b := &callRecorder{}
+	require.NoError(t, e.Run(t.Context(), newRealTimeHost(), assignment(url, 1000, 3*time.Millisecond), b))
 	require.Equal(t, [5]int{3, 0, 0}, b.outcomes())
 }
 
@@ -130,7 +130,7 @@ func TestTruncatedResponseIsUnknownUnlessItsStatusFails(t *testing.T) {
 			_ = http.NewResponseController(w).Flush()
 			panic(http.ErrAbortHandler)
 		})
-		b := &book{}
+		b := &callRecorder{}
 		require.NoError(t, run(t, t.Context(), assignment(url, 1000, 5*time.Millisecond), b))
 		require.Equal(t, want, b.outcomes())
 		require.Equal(t, status, b.samples[0].Status)
@@ -138,7 +138,7 @@ func TestTruncatedResponseIsUnknownUnlessItsStatusFails(t *testing.T) {
 		a := assignment(url, 1000, 5*time.Millisecond)
 		a.Target.Checks = []load.Check{{Want: "500-599"}}
 		want = map[int][5]int{200: {0, 0, 5}, 500: {0, 0, 5}}[status]
-		b = &book{}
+		b = &callRecorder{}
 		require.NoError(t, run(t, t.Context(), a, b))
 		require.Equal(t, want, b.outcomes(), "a truncated response is unknown even if its status is accepted")
 	}
@@ -160,7 +160,7 @@ func TestCertificatesAreTrustedAsConfigured(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a := assignment(server.URL, 1000, 5*time.Millisecond)
 			c.edit(&a.Target)
-			b := &book{}
+			b := &callRecorder{}
 			require.NoError(t, run(t, t.Context(), a, b))
 			require.Equal(t, 5, b.outcomes()[c.want])
 		})
@@ -182,15 +182,15 @@ func TestHTTP2CarriesTheSameRequests(t *testing.T) {
 	e := engine(t)
 	a := assignment(server.URL, 1000, 100*time.Millisecond)
 	a.Target.Method, a.Target.Body, a.Target.Insecure = "POST", []byte("hello"), true
-	b := &book{}
-	require.NoError(t, e.Run(t.Context(), newMachine(), a, b))
+	b := &callRecorder{}
+	require.NoError(t, e.Run(t.Context(), newRealTimeHost(), a, b))
 	require.Equal(t, [5]int{100, 0, 0}, b.outcomes())
 	require.EqualValues(t, 100, received.Load())
 	require.EqualValues(t, 100, h2.Load())
 
 	a.Target.Method, a.Target.Body = "GET", nil
-	b = &book{}
-	require.NoError(t, e.Run(t.Context(), newMachine(), a, b))
+	b = &callRecorder{}
+	require.NoError(t, e.Run(t.Context(), newRealTimeHost(), a, b))
 	require.Equal(t, 100, b.outcomes()[stats.OK])
 	require.EqualValues(t, 200, received.Load())
 	require.EqualValues(t, 200, h2.Load())
@@ -207,7 +207,7 @@ func TestAnEarlyResponseToALongBodyIsAccepted(t *testing.T) {
 	})
 	a := assignment(url, 1000, 3*time.Millisecond)
 	a.Target.Method, a.Target.Body = "POST", make([]byte, load.MaxBody)
-	b := &book{}
+	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Equal(t, map[string]uint64{"status 413": 3}, causes(b))
 }
@@ -222,10 +222,10 @@ func TestLongBodiesArriveWhole(t *testing.T) {
 		a := assignment(url, 1000, 20*time.Millisecond)
 		a.MaxInFlight = 2
 		a.Target.Method, a.Target.Body = "POST", make([]byte, size)
-		b := &book{}
+		b := &callRecorder{}
 		require.NoError(t, run(t, t.Context(), a, b))
-		require.Equal(t, map[string]uint64{"status 200": uint64(b.released)}, causes(b))
-		require.EqualValues(t, b.released, received.Load())
+		require.Equal(t, map[string]uint64{"status 200": uint64(b.releasedCount)}, causes(b))
+		require.EqualValues(t, b.releasedCount, received.Load())
 	}
 }
 

@@ -80,18 +80,18 @@ func newRun(env core.Env, a load.Assignment, to load.Recorder, files datafile.Fo
 	if a.Plan.Closed {
 		r.users = make([]user, a.Plan.Users())
 		for i := range r.users {
-			r.users[i].number, r.users[i].way = a.Plan.Number(uint64(i)), itinerary.New(r.steps)
+			r.users[i].number, r.users[i].progress = a.Plan.Number(uint64(i)), itinerary.New(r.steps)
 			if a.Target.OwnConnections {
-				r.users[i].owner = uint32(i) + 1
+				r.users[i].callUser = uint32(i) + 1
 			}
 		}
 	}
 	r.requests, _ = to.(load.RequestRecorder)
-	r.explains, _ = to.(load.ExchangeRecorder)
+	r.exchanges, _ = to.(load.ExchangeRecorder)
 	if r.plan, err = prepare(a.Target, files); err != nil {
 		return nil, err
 	}
-	r.several = r.plan[0].name != ""
+	r.hasSteps = r.plan[0].name != ""
 	if iteration := a.Target.Iteration; iteration != nil {
 		r.values, r.defined, r.generated = iteration.Values, iteration.Defined, generated(&a.Target)
 		r.rowPerUser = a.Plan.Closed && iteration.RowPerUser()

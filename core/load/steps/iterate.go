@@ -39,8 +39,8 @@ type run struct {
 	source       *generate.Source // the source of generated values and pauses
 	to           load.Recorder
 	requests     load.RequestRecorder  // nil if the recorder counts neither requests nor steps
-	explains     load.ExchangeRecorder // nil unless the recorder wants requests and responses that explain failures
-	several      bool                  // an arrival is an iteration with steps, and not a single request
+	exchanges    load.ExchangeRecorder // nil unless the recorder wants requests and responses that explain failures
+	hasSteps     bool                  // an arrival is an iteration with steps, and not a single request
 	provided     *provided             // the values that this run passes on to later workflows
 	users        []user                // the users of a closed plan; each is used by one goroutine at a time
 	rowPerUser   bool                  // a user keeps its row
@@ -49,12 +49,12 @@ type run struct {
 
 // user is what one user keeps from one iteration to the next. In an open plan, each iteration has a new user.
 type user struct {
-	number uint64 // the number of the user, over all workers
-	owner  uint32 // the http.Call.User of its requests
-	jar    http.Jar
-	now    iteration      // the current iteration; reused to avoid allocations
-	way    itinerary.User // the user's progress through the steps, across iterations
-	seen   []provision    // the defined values, then the values that once-only steps have provided
+	number   uint64 // the number of the user, over all workers
+	callUser uint32 // the http.Call.User of its requests
+	jar      http.Jar
+	now      iteration      // the current iteration; reused to avoid allocations
+	progress itinerary.User // the user's progress through the steps, across iterations
+	seen     []provision    // the defined values, then the values that once-only steps have provided
 }
 
 // keep keeps the values of a once-only step (load.Step.Once) for later iterations. If the step is repeated, they
@@ -68,12 +68,12 @@ func (u *user) keep(values []provision) {
 
 // iteration is one pass of a user through the steps.
 type iteration struct {
-	run  *run
-	user *user
-	row  rows.Row
-	seen []provision        // the defined values, then the values that steps have provided so far
-	made generate.Iteration // makes the generated and random values of this iteration
-	at   time.Time          // the time of the current request, for generated values
+	run       *run
+	user      *user
+	row       rows.Row
+	seen      []provision        // the defined values, then the values that steps have provided so far
+	generator generate.Iteration // makes the generated and random values of this iteration
+	at        time.Time          // the time of the current request, for generated values
 
 	whole   load.Sample   // the sample of the iteration as a whole, so far
 	hasSent bool          // a request was tried
@@ -94,7 +94,7 @@ const invalidPause = time.Second
 func (r *run) iterate(arrival arrivals.Arrival) {
 	u := r.userOf(arrival)
 	it := &u.now
-	*it = iteration{run: r, user: u, seen: append(it.seen[:0], u.seen...), made: r.source.Iteration(arrival.Number)}
+	*it = iteration{run: r, user: u, seen: append(it.seen[:0], u.seen...), generator: r.source.Iteration(arrival.Number)}
 	it.whole = load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}
 	if cause := it.takeRow(arrival.Number); cause != "" {
 		it.whole.End, it.whole.Outcome, it.whole.Cause = it.whole.Sent, stats.Failed, cause
@@ -106,7 +106,7 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 	it.define()
 	pause := time.Duration(0)
 	for i := range r.plan {
-		if r.steps[i].Once && !u.way.Takes(i, r.env.Now().Add(pause)) {
+		if r.steps[i].Once && !u.progress.Takes(i, r.env.Now().Add(pause)) {
 			continue
 		}
 		if !it.wait(pause) {
@@ -114,7 +114,7 @@ func (r *run) iterate(arrival arrivals.Arrival) {
 		}
 		var ok bool
 		if pause, ok = it.take(i, true); !ok {
-			pause = u.way.Failed(i, r.env.Now(), &it.made)
+			pause = u.progress.Failed(i, r.env.Now(), &it.generator)
 			if it.whole.Cause == CauseInvalid {
 				pause = max(pause, invalidPause)
 			}
@@ -153,12 +153,12 @@ func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 		sample.Values = it
 		var logins []int
 		if mayRenew && sample.Outcome == stats.Failed {
-			logins = it.user.way.Renews(i, sample.Status)
+			logins = it.user.progress.StepsToRenew(i, sample.Status)
 		}
 		switch {
 		case len(logins) > 0:
 			mayRenew = false
-			itinerary.Excuse(&sample)
+			itinerary.MarkOK(&sample)
 			it.record(name, sample)
 			goesOn = it.renew(logins)
 		case sample.Outcome == stats.Failed && mayBeEarly && len(early)+1 < int(step.Tries):
@@ -181,7 +181,7 @@ func (it *iteration) take(i int, mayRenew bool) (pause time.Duration, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	return it.user.way.Succeeded(i, sample.Sent, &it.made), true
+	return it.user.progress.Succeeded(i, sample.Sent, &it.generator), true
 }
 
 // renew repeats earlier steps, without their pauses, until a step fails.
@@ -204,7 +204,7 @@ func (it *iteration) record(step string, sample load.Sample) {
 // iteration was sent: the arrival counts as not sent.
 func (it *iteration) report(step string, sample load.Sample, hasSent bool) {
 	to := it.run.requests
-	if to == nil || !it.run.several {
+	if to == nil || !it.run.hasSteps {
 		return
 	}
 	if step != "" {
@@ -229,7 +229,7 @@ func (it *iteration) add(request *load.Sample) {
 // done records the end of the arrival.
 func (it *iteration) done() {
 	whole := &it.whole
-	if it.run.requests != nil && it.run.several {
+	if it.run.requests != nil && it.run.hasSteps {
 		whole.Counted = true                               // each of its requests is counted on its own
 		whole.Phases, whole.Exchange = stats.Phases{}, nil // they are recorded with its requests
 		if whole.Outcome != stats.NotSent && whole.Outcome != stats.Interrupted {
@@ -279,7 +279,7 @@ func (it *iteration) define() {
 // userOf returns the user of an arrival.
 func (r *run) userOf(arrival arrivals.Arrival) *user {
 	if r.users == nil {
-		return &user{way: itinerary.New(r.steps)}
+		return &user{progress: itinerary.New(r.steps)}
 	}
 	return &r.users[arrival.User]
 }
@@ -304,7 +304,7 @@ func (it *iteration) send(i int) (sample load.Sample, mayBeEarly bool) {
 	}
 	call := http.Call{
 		Request: request, Planned: planned, StatusOnly: extractor == nil || !extractor.NeedsHeader(),
-		Step: step.name, Exchanges: it.run.explains, User: it.user.owner,
+		Step: step.name, Exchanges: it.run.exchanges, User: it.user.callUser,
 	}
 	// An attempt of a repeated step is recorded late, and must not look in flight until then.
 	if it.run.steps[i].Tries <= 1 {
@@ -327,7 +327,7 @@ func (it *iteration) send(i int) (sample load.Sample, mayBeEarly bool) {
 // step needs.
 func (it *iteration) extract(step *prepared, extractor *http.Extractor, answer *http.Answer) {
 	if step.picks {
-		answer.Pick = it.made.Fraction()
+		answer.Pick = it.generator.Fraction()
 	}
 	found := extractor.From(*answer)
 	it.run.provided.add(found)
@@ -361,7 +361,7 @@ func (it *iteration) value(name string) (load.Value, bool) {
 		}
 	}
 	if e, ok := it.run.generated[name]; ok {
-		return load.Value{Value: it.made.Value(e, it.at), JSON: e.IsNumber}, true
+		return load.Value{Value: it.generator.Value(e, it.at), JSON: e.IsNumber}, true
 	}
 	return load.Value{}, false
 }

@@ -35,7 +35,7 @@ func prepare(t load.Target, files datafile.Folder) ([]prepared, error) {
 	if iteration == nil || len(iteration.Steps) == 0 {
 		only := []prepared{{target: t}}
 		if iteration == nil { // The gate has replaced the placeholders, so any remaining "${...}" is literal text.
-			return only, only[0].fix(t)
+			return only, only[0].buildFixed(t)
 		}
 		return only, only[0].build()
 	}
@@ -60,7 +60,7 @@ func (p *prepared) build() (err error) {
 	if len(p.target.IterationPlaceholders()) == 0 {
 		// turns the escape ${!name} into ${name}
 		filled, _ := p.target.FillIteration(func(string) (string, bool) { return "", false })
-		return p.fix(filled)
+		return p.buildFixed(filled)
 	}
 	// The extractor can be built once only if the selectors of the provided values have no placeholders.
 	if selects := (load.Target{Provide: p.target.Provide}); !selects.ReadsWithValues() {
@@ -69,8 +69,8 @@ func (p *prepared) build() (err error) {
 	return err
 }
 
-// fix builds the one request that every iteration sends for this step.
-func (p *prepared) fix(filled load.Target) (err error) {
+// buildFixed builds the one request that every iteration sends for this step.
+func (p *prepared) buildFixed(filled load.Target) (err error) {
 	if p.extractor, err = newExtractor(filled.Provide); err == nil {
 		p.request, err = http.NewRequest(filled)
 	}

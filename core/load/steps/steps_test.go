@@ -24,15 +24,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// machine implements, with the real clock, the methods of core.Env that the engine needs.
-type machine struct {
+// realClockEnv implements, with the real clock, the methods of core.Env that the engine needs.
+type realClockEnv struct {
 	core.Env
 	booted time.Time
 }
 
-func (m machine) Now() core.Instant { return core.Instant(time.Since(m.booted)) }
+func (m realClockEnv) Now() core.Instant { return core.Instant(time.Since(m.booted)) }
 
-func (m machine) Sleep(ctx context.Context, d time.Duration) error {
+func (m realClockEnv) Sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
@@ -106,7 +106,7 @@ func run(t *testing.T, target load.Target, iterations uint64, provided func(load
 	var tally load.Tally
 	var counted stats.Tally
 	plan := load.Plan{Rate: load.PerSecond(200), Duration: time.Duration(iterations) * 5 * time.Millisecond}
-	require.NoError(t, engine.Run(t.Context(), machine{booted: time.Now()}, load.Assignment{
+	require.NoError(t, engine.Run(t.Context(), realClockEnv{booted: time.Now()}, load.Assignment{
 		Plan: plan, Target: target, Provided: provided,
 	}, target.WithoutSecrets(&tally)))
 	position, _ := tally.Drain(&counted)
@@ -190,7 +190,7 @@ func TestIterationsInFlightAreGivenUpWhenTheLoadStops(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	a := load.Assignment{Plan: load.Plan{Rate: load.PerSecond(10), Duration: time.Hour}, Target: target}
 	a.Provided = func(load.Value) { cancel() }
-	require.ErrorIs(t, engine.Run(ctx, machine{booted: time.Now()}, a, &tally), context.Canceled)
+	require.ErrorIs(t, engine.Run(ctx, realClockEnv{booted: time.Now()}, a, &tally), context.Canceled)
 	position, _ := tally.Drain(&counted)
 	require.Equal(t, position, counted.Counts.Planned())
 	require.Positive(t, counted.Counts.Interrupted)
@@ -211,7 +211,7 @@ func users(t *testing.T, target load.Target, iterations uint32) stats.Tally {
 	if iterations > 0 {
 		plan.Stages[0].For, plan.Duration = time.Hour, time.Hour
 	}
-	require.NoError(t, engine.Run(t.Context(), machine{booted: time.Now()}, load.Assignment{
+	require.NoError(t, engine.Run(t.Context(), realClockEnv{booted: time.Now()}, load.Assignment{
 		Plan: plan, Target: target,
 	}, &tally))
 	tally.Drain(&counted)
@@ -278,7 +278,7 @@ func TestAStepAtAnIntervalRenewsItsValues(t *testing.T) {
 		plan.Iterations = 4
 		var tally load.Tally
 		var got stats.Tally
-		require.NoError(t, engine.Run(t.Context(), machine{booted: time.Now()},
+		require.NoError(t, engine.Run(t.Context(), realClockEnv{booted: time.Now()},
 			load.Assignment{Plan: plan, Target: target}, &tally))
 		tally.Drain(&got)
 		require.EqualValues(t, 4, got.Counts.OK, "%v", got.Causes)

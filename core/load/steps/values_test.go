@@ -33,7 +33,7 @@ func pathsOf(t *testing.T, plan load.Plan, iteration load.Iteration) (paths []st
 	engine, err := steps.New(http.Config{})
 	require.NoError(t, err)
 	assignment := load.Assignment{Plan: plan, Target: target}
-	require.NoError(t, engine.Run(t.Context(), machine{booted: time.Now()}, assignment, &load.Tally{}))
+	require.NoError(t, engine.Run(t.Context(), realClockEnv{booted: time.Now()}, assignment, &load.Tally{}))
 	return paths
 }
 

@@ -44,7 +44,7 @@ func requestsOf(t *testing.T, parts []load.Plan, iteration load.Iteration) (rece
 		workers.Go(func() {
 			var tally load.Tally
 			run := load.Assignment{Plan: part, Target: target}
-			if err := engine.Run(t.Context(), machine{booted: time.Now()}, run, &tally); err != nil {
+			if err := engine.Run(t.Context(), realClockEnv{booted: time.Now()}, run, &tally); err != nil {
 				t.Error(err)
 			}
 		})

@@ -33,8 +33,8 @@ func (m *reply) Fields(c *wire.Coder) {
 	c.Bytes(2, &m.Message)
 }
 
-// flat lists metadata in an order that is the same in every run.
-func flat(md metadata.MD) (pairs []string) {
+// sortedPairs lists metadata in an order that is the same in every run.
+func sortedPairs(md metadata.MD) (pairs []string) {
 	for _, name := range slices.Sorted(maps.Keys(md)) {
 		for _, value := range md[name] {
 			pairs = append(pairs, name, value)

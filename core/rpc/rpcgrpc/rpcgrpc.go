@@ -37,7 +37,7 @@ func (s Server) RegisterService(service *grpc.ServiceDesc, implementation any) {
 var errStreams = status.Error(codes.Unimplemented, "rpcgrpc has no streams")
 
 func refuseStream(context.Context, core.Address, []byte) ([]byte, error) {
-	return answer(nil, errStreams)
+	return encodeReply(nil, errStreams)
 }
 
 func fullName(service *grpc.ServiceDesc, method string) string {
@@ -63,11 +63,11 @@ func handle(ctx context.Context, method grpc.MethodDesc, implementation any, bod
 	}
 	ctx = metadata.NewIncomingContext(ctx, metadata.Pairs(call.Metadata...))
 	decode := func(message any) error { return unmarshal(call.Message, message) }
-	return answer(method.Handler(implementation, ctx, decode, nil))
+	return encodeReply(method.Handler(implementation, ctx, decode, nil))
 }
 
-// answer encodes what a service returned.
-func answer(message any, err error) ([]byte, error) {
+// encodeReply encodes what a service returned.
+func encodeReply(message any, err error) ([]byte, error) {
 	var r reply
 	if err != nil {
 		r.Status, err = marshal(statusOf(err).Proto())
@@ -101,7 +101,7 @@ func (c Conn) Invoke(ctx context.Context, method string, args, result any, _ ...
 		return status.Error(codes.Internal, err.Error())
 	}
 	md, _ := metadata.FromOutgoingContext(ctx)
-	call := request{Metadata: flat(md), Message: message}
+	call := request{Metadata: sortedPairs(md), Message: message}
 	body, err := c.Node.Call(ctx, c.To, core.Normal, nameOf(method), wire.Marshal(&call))
 	if err != nil {
 		return status.Error(codeOf(err), err.Error())

@@ -40,7 +40,7 @@ func TestTheTimeoutOfAClientCoversItsRedirectsInVirtualTime(t *testing.T) {
 		w.Workload(w.AddNode("client", nil), "get", func(env core.Env) {
 			client := rpchttp.NewClient(env, rpchttp.Transport{Node: boot(r, env, ":0", nil)}, 10*time.Second)
 			response, err := client.Get("http://server/new")
-			read(r, response, err)
+			readBody(r, response, err)
 			began := env.Now()
 			_, err = client.Get("http://server/old")
 			requireTimeout(r, err)
@@ -61,7 +61,7 @@ func TestTheTimeoutOfAClientEndsARealRequest(t *testing.T) {
 	defer server.Close()
 	env := transporttest.NewEnv(t, "client")
 	response, err := rpchttp.NewClient(env, server.Client().Transport, time.Minute).Get(server.URL)
-	require.Equal(t, "tea", read(t, response, err))
+	require.Equal(t, "tea", readBody(t, response, err))
 	_, err = rpchttp.NewClient(env, server.Client().Transport, time.Millisecond).Get(server.URL + "/hangs")
 	requireTimeout(t, err)
 }

@@ -55,7 +55,7 @@ func (s *shop) routes() http.Handler {
 	return mux
 }
 
-func read(t require.TestingT, response *http.Response, err error) string {
+func readBody(t require.TestingT, response *http.Response, err error) string {
 	require.NoError(t, err)
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
@@ -67,16 +67,16 @@ func read(t require.TestingT, response *http.Response, err error) string {
 func visit(t require.TestingT, own *rpc.Node, server string) {
 	client := http.Client{Transport: rpchttp.Transport{Node: own}}
 	response, err := client.Post("http://"+server+"/orders/tea?gift=1", "text/plain", strings.NewReader("Ada"))
-	require.Equal(t, "ordered for Ada", read(t, response, err))
+	require.Equal(t, "ordered for Ada", readBody(t, response, err))
 	require.Equal(t, http.StatusCreated, response.StatusCode)
 	require.Equal(t, "tea", response.Header.Get("X-Item"))
 
 	response, err = client.Get("http://" + server + "/stock")
-	require.Equal(t, "9", read(t, response, err))
+	require.Equal(t, "9", readBody(t, response, err))
 	response, err = client.Head("http://" + server + "/stock")
-	require.Empty(t, read(t, response, err))
+	require.Empty(t, readBody(t, response, err))
 	response, err = client.Get("http://" + server + "/nothing")
-	require.Contains(t, read(t, response, err), "not found")
+	require.Contains(t, readBody(t, response, err), "not found")
 	require.Equal(t, http.StatusNotFound, response.StatusCode)
 
 	_, err = client.Get("https://" + server)
@@ -118,7 +118,7 @@ func TestARaceInAHandlerIsFound(t *testing.T) {
 			w.Workload(w.AddNode(name, nil), "order", func(env core.Env) {
 				client := http.Client{Transport: rpchttp.Transport{Node: boot(r, env, name+":0", nil)}}
 				response, err := client.Post("http://server:80/orders/tea", "", strings.NewReader(name))
-				read(r, response, err)
+				readBody(r, response, err)
 			})
 		}
 		w.Run()
@@ -133,7 +133,7 @@ func TestAURLWithoutAPortMeansPort80(t *testing.T) {
 		w.Workload(w.AddNode("client", nil), "client", func(env core.Env) {
 			client := http.Client{Transport: rpchttp.Transport{Node: boot(r, env, "client:0", nil)}}
 			response, err := client.Get("http://server/stock")
-			require.Equal(r, "7", read(r, response, err))
+			require.Equal(r, "7", readBody(r, response, err))
 		})
 		w.Run()
 	})

@@ -53,7 +53,7 @@ func (p Program) Simpler() []Program {
 		return shorter
 	}, add)
 	if !p.Crowd() {
-		p.beforehand(add)
+		p.moveToBefore(add)
 	}
 	p.changeLists(simplerCalls, add)
 	for i := range p.Before {
@@ -100,9 +100,9 @@ func (p Program) changeLists(change func([]Call) [][]Call, add func(Program)) {
 	}
 }
 
-// beforehand adds the programs in which the first call of a goroutine is moved to Before. If there is only one
+// moveToBefore adds the programs in which the first call of a goroutine is moved to Before. If there is only one
 // concurrent call, it adds the program in which the last call of Before replaces it.
-func (p Program) beforehand(add func(Program)) {
+func (p Program) moveToBefore(add func(Program)) {
 	if last := len(p.Before) - 1; last >= 0 && len(p.Beside) == 1 && len(p.Beside[0]) == 1 {
 		q := p
 		q.Before, q.Beside = p.Before[:last], [][]Call{p.Before[last:]}

@@ -57,7 +57,7 @@ func Check(path string) error {
 // Write replaces the content of path. After an error the old content is still there, unless the file can only be
 // written in place.
 func Write(path string, content []byte) error {
-	return Fill(path, writing(content))
+	return WriteWith(path, writing(content))
 }
 
 // WritePrivate is like Write for a file that only its owner may read, even if it replaces a file that other users could
@@ -74,8 +74,8 @@ func writing(content []byte) func(io.Writer) error {
 	}
 }
 
-// Fill replaces the content of path by what fill writes. The file is replaced after fill has returned.
-func Fill(path string, fill func(io.Writer) error) error {
+// WriteWith replaces the content of path by what fill writes. The file is replaced after fill has returned.
+func WriteWith(path string, fill func(io.Writer) error) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		info = nil // the file does not exist; any other error will show when the temporary file is created

@@ -43,7 +43,7 @@ func TestAFullDiskLeavesTheOldFileWhole(t *testing.T) {
 	path := filepath.Join(folder, "results.json")
 	require.NoError(t, Write(path, []byte("old")))
 	full := errors.New("no space left on device")
-	err := Fill(path, func(w io.Writer) error {
+	err := WriteWith(path, func(w io.Writer) error {
 		_, err := w.Write([]byte("ne"))
 		return errors.Join(err, full)
 	})

@@ -15,9 +15,9 @@ import (
 // maxEscapings is how many layers of escaping are decoded: a URL in JSON in a page has three.
 const maxEscapings = 3
 
-// inLayers calls search on a text and on each of its decoded forms. It returns all matches, with their positions in the
-// original text.
-func inLayers(text string, search func(layer string) []Field) []Field {
+// searchDecodings calls search on a text and on each of its decoded forms. It returns all matches, with their positions
+// in the original text.
+func searchDecodings(text string, search func(layer string) []Field) []Field {
 	found := search(text)
 	if !strings.ContainsAny(text, `\%+&`) {
 		return found
@@ -64,8 +64,8 @@ func percent() escaping   { return escaping{"%", "%", unescapeByte} }
 func form() escaping      { return escaping{"+", "%+", unescapeByte} }
 func entity() escaping    { return escaping{"&", "&", unescapeEntity} }
 
-// plain returns a value without its escapes.
-func (e escaping) plain(value string) string {
+// unescaped returns a value without its escapes.
+func (e escaping) unescaped(value string) string {
 	if strings.ContainsAny(value, e.first) {
 		value, _ = e.decode(value)
 	}

@@ -14,13 +14,13 @@ func Find(text string) []Field { return disjoint(credentials(text, false)) }
 // credentials returns the credentials of a text, which may overlap. With hasRemarks, the text may be an error message
 // or a log, in which a field such as "password" may hold a remark ("too short") instead of a credential.
 func credentials(text string, hasRemarks bool) []Field {
-	return inLayers(text, func(layer string) (found []Field) {
+	return searchDecodings(text, func(layer string) (found []Field) {
 		scan(layer, func(f Field, at place) {
 			if f.isCredential(at, hasRemarks) {
 				found = append(found, f)
 			}
 		})
-		return slices.DeleteFunc(append(found, byForm(layer)...), func(f Field) bool {
+		return slices.DeleteFunc(append(found, findByPattern(layer)...), func(f Field) bool {
 			return standIn.MatchString(f.Value)
 		})
 	})
@@ -39,7 +39,7 @@ func (f Field) isCredential(at place, hasRemarks bool) bool {
 	case at == asParameter && slices.Contains([]string{"code", "ticket", "sig", "key"}, f.Name):
 		return isOpaque(f.Value) || !hasRemarks && hasSecretName(f.Name, f.Value) // as in OAuth, CAS and signed URLs
 	case at == inProse:
-		return len(f.Value) >= minPart && IsSecretName(f.Name) && !isRemark(f.Value) && !strings.Contains(f.Value, "/")
+		return len(f.Value) >= minSubstring && IsSecretName(f.Name) && !isRemark(f.Value) && !strings.Contains(f.Value, "/")
 	case hasRemarks:
 		return IsSecretName(f.Name) && !isRemark(f.Value)
 	}
@@ -80,13 +80,13 @@ func FindInHeader(name, value string) (found []Field) {
 		for _, f := range cookies(name, value) {
 			if IsCredential(f.Name, f.Value) {
 				found = append(found, f)
-			} else if len(f.Value) >= minOpaque {
+			} else if len(f.Value) >= minSecretLength {
 				found = append(found, Field{f.Name + " cookie", f.Value, f.Start, f.End})
 			}
 		}
 		return found
 	}
-	if len(value) >= minOpaque && IsSecretHeader(name) {
+	if len(value) >= minSecretLength && IsSecretHeader(name) {
 		return []Field{{name, value, 0, len(value)}}
 	}
 	return FindInValue(name, value)

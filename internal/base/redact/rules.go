@@ -40,11 +40,12 @@ var commonWords = strings.Fields("true false null none undefined test testing ex
 	"production development staging debug info error disable wrong invalid")
 
 const (
-	// minOpaque is the length from which a cookie, a key, or a path segment after a secret's name counts as a secret.
-	minOpaque = 12
-	// minWord is the length from which a known value is hidden wherever it is a whole word, and minPart the length from
-	// which it is also hidden within a word.
-	minWord, minPart = 4, 8
+	// minSecretLength is the length from which a cookie, a key, or a path segment after a secret's name counts as a
+	// secret.
+	minSecretLength = 12
+	// minWord is the length from which a known value is hidden wherever it is a whole word, and minSubstring the length
+	// from which it is also hidden within a word.
+	minWord, minSubstring = 4, 8
 )
 
 // Words returns the words of a name such as feed_id, feedID or X-Feed-Id, in lower case.
@@ -88,7 +89,7 @@ func isKeyName(name string) bool {
 
 // IsCredential reports whether a value is a secret, by its name or by its form.
 func IsCredential(name, value string) bool {
-	return hasSecretName(name, value) || len(byForm(value)) > 0
+	return hasSecretName(name, value) || len(findByPattern(value)) > 0
 }
 
 func hasSecretName(name, value string) bool {
@@ -96,7 +97,7 @@ func hasSecretName(name, value string) bool {
 	case "", "true", "false", "null", Hidden:
 		return false
 	}
-	return IsSecretName(name) || len(value) >= minOpaque && isKeyName(name)
+	return IsSecretName(name) || len(value) >= minSecretLength && isKeyName(name)
 }
 
 // IsCommon reports whether a value is so short or so usual that its occurrence in a text is probably not the secret.
@@ -113,8 +114,8 @@ func isRemark(value string) bool {
 
 // isOpaque reports whether a segment of a path or a parameter looks random, and not like a word or a file.
 func isOpaque(value string) bool {
-	return len(value) >= minOpaque && !fileName.MatchString(value) &&
-		(strings.ContainsAny(value, "0123456789") || len(value) >= 2*minOpaque && value != strings.ToLower(value))
+	return len(value) >= minSecretLength && !fileName.MatchString(value) &&
+		(strings.ContainsAny(value, "0123456789") || len(value) >= 2*minSecretLength && value != strings.ToLower(value))
 }
 
 var (
@@ -142,8 +143,8 @@ var forms = []struct {
 		regexp.MustCompile(`\b((?:[sr]k_(?:live|test)_|gh[pos]_|github_pat_|glpat-|xox[abp]-|AKIA)[\w-]{12,})`)},
 }
 
-// byForm returns the secrets in a text that match one of the forms.
-func byForm(text string) (found []Field) {
+// findByPattern returns the secrets in a text that match one of the forms.
+func findByPattern(text string) (found []Field) {
 	for _, form := range forms {
 		if !slices.ContainsFunc(form.marks, func(mark string) bool { return strings.Contains(text, mark) }) {
 			continue
@@ -155,7 +156,7 @@ func byForm(text string) (found []Field) {
 				if f.Value == text[m[4]:m[5]] { // A password that equals the user's name is a default.
 					continue
 				}
-				f.Name, f.Value = text[m[2]:m[3]]+" "+f.Name, percent().plain(f.Value)
+				f.Name, f.Value = text[m[2]:m[3]]+" "+f.Name, percent().unescaped(f.Value)
 			}
 			found = append(found, f)
 		}

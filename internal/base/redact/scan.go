@@ -71,7 +71,7 @@ func nameBefore(text string) string {
 		(isWordByte(text[start-1]) || strings.IndexByte(".-[]%", text[start-1]) >= 0) {
 		start--
 	}
-	return percent().plain(text[start:])
+	return percent().unescaped(text[start:])
 }
 
 // skip returns the position of the first byte from a position on that is not in a set.
@@ -119,7 +119,7 @@ func (s *scanner) pair(sign int) {
 		s.visit(Field{name, s.text[start:end], start, end}, asMember)
 	case !isColon && start == sign+1:
 		end := s.wordEnd(start)
-		s.visit(Field{name, form().plain(s.text[start:end]), start, end}, asParameter)
+		s.visit(Field{name, form().unescaped(s.text[start:end]), start, end}, asParameter)
 	case isColon && (start > sign+1 || 'A' <= name[0] && name[0] <= 'Z'): // Keys such as session:17 are no pairs.
 		start += len(authScheme.FindString(s.text[start:min(start+maxName, len(s.text))]))
 		end := s.wordEnd(start)
@@ -148,7 +148,7 @@ func (s *scanner) quoted(name string, at int) int {
 		}
 	}
 	end = min(end, len(s.text))
-	f := Field{name, backslash().plain(s.text[at+1 : end]), at + 1, end}
+	f := Field{name, backslash().unescaped(s.text[at+1 : end]), at + 1, end}
 	if name == "name" {
 		s.owner = Field{Name: f.Value, End: end}
 	}
@@ -179,7 +179,7 @@ func (s *scanner) segment(slash int) {
 	for end < len(s.text) && (isWordByte(s.text[end]) || strings.IndexByte(".-~%=", s.text[end]) >= 0) {
 		end++
 	}
-	if written := strings.TrimSuffix(s.text[start:end], ".json"); len(written) >= minOpaque {
-		s.visit(Field{nameBefore(s.text[:slash]), percent().plain(written), start, start + len(written)}, asSegment)
+	if written := strings.TrimSuffix(s.text[start:end], ".json"); len(written) >= minSecretLength {
+		s.visit(Field{nameBefore(s.text[:slash]), percent().unescaped(written), start, start + len(written)}, asSegment)
 	}
 }

@@ -143,7 +143,7 @@ func (s *Secrets) occurrences(text string) []Field {
 	if s == nil || len(s.known)+len(s.common) == 0 {
 		return nil
 	}
-	return inLayers(text, func(layer string) (found []Field) {
+	return searchDecodings(text, func(layer string) (found []Field) {
 		for i := range s.known {
 			found = s.known[i].appendOccurrences(found, layer)
 		}
@@ -172,7 +172,7 @@ func (k *secret) appendOccurrences(found []Field, text string) []Field {
 		rest := text[start+n:]
 		isCut := strings.HasPrefix(rest, ellipsis) || strings.HasPrefix(rest, "...") ||
 			n >= 2*minCut && (rest == "" || rest[0] == '\n')
-		if n == len(k.value) && (n >= minPart || isWholeWord(text, start, start+n)) || n < len(k.value) && isCut {
+		if n == len(k.value) && (n >= minSubstring || isWholeWord(text, start, start+n)) || n < len(k.value) && isCut {
 			found = append(found, Field{Value: k.value, Start: start, End: start + n})
 		}
 	}

@@ -79,7 +79,7 @@ func (v *Variables) Replace(text string, found []Field) string {
 	for _, f := range found {
 		v.Name(f.Name, f.Value)
 	}
-	found = append(found, slices.DeleteFunc(inLayers(text, v.repetitions), touchesPlaceholder)...)
+	found = append(found, slices.DeleteFunc(searchDecodings(text, v.repetitions), touchesPlaceholder)...)
 	for _, f := range slices.Backward(disjoint(found)) {
 		text = text[:f.Start] + "${secrets." + v.Name(f.Name, f.Value) + "}" + text[f.End:]
 	}
@@ -90,7 +90,7 @@ func (v *Variables) Replace(text string, found []Field) string {
 func (v *Variables) repetitions(text string) (found []Field) {
 	for _, variable := range v.All {
 		value := variable.Value
-		if len(value) < minPart || IsCommon(value) || errorCode.MatchString(value) {
+		if len(value) < minSubstring || IsCommon(value) || errorCode.MatchString(value) {
 			continue
 		}
 		for start := index(text, value, 0); start >= 0; start = index(text, value, start+len(value)) {

@@ -30,15 +30,15 @@ func Remove(path string) error {
 		return nil
 	}
 	if last := filepath.Base(path); last == "." || !filepath.IsLocal(last) {
-		return left(path, fs.ErrInvalid)
+		return notRemoved(path, fs.ErrInvalid)
 	}
 	path = filepath.Clean(path) // A final slash would follow a link.
 	if err := os.Remove(path); !errors.Is(err, fs.ErrExist) {
-		return left(path, err)
+		return notRemoved(path, err)
 	}
 	parent, err := os.OpenRoot(filepath.Dir(path))
 	if err != nil {
-		return left(path, err)
+		return notRemoved(path, err)
 	}
 	defer parent.Close()
 	return remove(parent, filepath.Base(path))
@@ -47,7 +47,7 @@ func Remove(path string) error {
 // RemoveIn is [Remove] for a path below root. It fails if a link or a mount point lies between root and name.
 func RemoveIn(root *os.Root, name string) error {
 	if !filepath.IsLocal(name) || filepath.Clean(name) == "." {
-		return left(name, fs.ErrInvalid)
+		return notRemoved(name, fs.ErrInvalid)
 	}
 	name = filepath.Clean(name)
 	first, rest, nested := strings.Cut(name, string(filepath.Separator))
@@ -55,16 +55,16 @@ func RemoveIn(root *os.Root, name string) error {
 		return remove(root, name)
 	}
 	if _, err := root.Lstat(name); err != nil {
-		return left(filepath.Join(root.Name(), name), err)
+		return notRemoved(filepath.Join(root.Name(), name), err)
 	}
 	path := filepath.Join(root.Name(), first)
 	info, err := root.Lstat(first)
 	if err != nil || !info.IsDir() {
-		return left(path, cmp.Or(err, errNotFolder))
+		return notRemoved(path, cmp.Or(err, errNotFolder))
 	}
 	// The folder is not empty, so Remove cannot succeed. Its error only tells whether the folder is a mount point.
 	if err := root.Remove(first); !errors.Is(err, fs.ErrExist) {
-		return left(path, err)
+		return notRemoved(path, err)
 	}
 	return inside(root, first, func(folder *os.Root) error { return RemoveIn(folder, rest) })
 }
@@ -73,11 +73,11 @@ func RemoveIn(root *os.Root, name string) error {
 func RemoveBelow(folder, path string) error {
 	name, err := filepath.Rel(folder, path)
 	if err != nil {
-		return left(path, err)
+		return notRemoved(path, err)
 	}
 	root, err := os.OpenRoot(folder)
 	if err != nil {
-		return left(path, err)
+		return notRemoved(path, err)
 	}
 	defer root.Close()
 	return RemoveIn(root, name)
@@ -93,7 +93,7 @@ func remove(parent *os.Root, name string) error {
 		err = parent.Remove(name)
 	}
 	if err != nil {
-		return left(filepath.Join(parent.Name(), name), err)
+		return notRemoved(filepath.Join(parent.Name(), name), err)
 	}
 	return nil
 }
@@ -101,10 +101,10 @@ func remove(parent *os.Root, name string) error {
 func removeEntries(folder *os.Root) error {
 	list, err := folder.Open(".")
 	if err != nil {
-		return left(folder.Name(), err)
+		return notRemoved(folder.Name(), err)
 	}
 	names, err := list.Readdirnames(0)
-	err = left(folder.Name(), cmp.Or(err, list.Close()))
+	err = notRemoved(folder.Name(), cmp.Or(err, list.Close()))
 	for _, name := range names {
 		err = cmp.Or(err, remove(folder, name))
 	}
@@ -115,25 +115,25 @@ func removeEntries(folder *os.Root) error {
 func inside(parent *os.Root, name string, use func(*os.Root) error) error {
 	info, err := parent.Lstat(name)
 	if err != nil || !info.IsDir() {
-		return left(filepath.Join(parent.Name(), name), cmp.Or(err, errNotFolder))
+		return notRemoved(filepath.Join(parent.Name(), name), cmp.Or(err, errNotFolder))
 	}
 	if info.Mode().Perm()&0o700 != 0o700 && parent.Chmod(name, info.Mode()|0o700) == nil {
 		defer func() { _ = parent.Chmod(name, info.Mode()) }()
 	}
 	folder, err := parent.OpenRoot(name)
 	if err != nil {
-		return left(filepath.Join(parent.Name(), name), err)
+		return notRemoved(filepath.Join(parent.Name(), name), err)
 	}
 	defer folder.Close()
 	// OpenRoot follows a link that has replaced the folder in the meantime.
 	if opened, err := folder.Stat("."); err != nil || !os.SameFile(info, opened) {
-		return left(folder.Name(), cmp.Or(err, errNotFolder))
+		return notRemoved(folder.Name(), cmp.Or(err, errNotFolder))
 	}
 	return use(folder)
 }
 
-// left returns the error for an entry that stays because of err, or nil if err says that the entry is gone.
-func left(path string, err error) error {
+// notRemoved returns the error for an entry that stays because of err, or nil if err says that the entry is gone.
+func notRemoved(path string, err error) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

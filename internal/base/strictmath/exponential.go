@@ -20,18 +20,18 @@ var ziggurat = stackLayers()
 func stackLayers() (layers [256]layer) {
 	const units = 1 << 32
 	width := 7.697117470131487 // tailStart, as the published tables have it
-	base := layerArea / density(width)
+	base := layerArea / expNeg(width)
 	layers[0] = layer{float32(base / units), uint32(width / base * units), 1}
 	for i := len(layers) - 1; i > 0; i-- {
-		above := max(0, -Log(layerArea/width+density(width)))
-		layers[i] = layer{float32(width / units), uint32(above / width * units), float32(density(width))}
+		above := max(0, -Log(layerArea/width+expNeg(width)))
+		layers[i] = layer{float32(width / units), uint32(above / width * units), float32(expNeg(width))}
 		width = above
 	}
 	return layers
 }
 
-// density returns e^-x for x from 0 to tailStart, by Taylor's series.
-func density(x float64) float64 {
+// expNeg returns e^-x for x from 0 to tailStart, by Taylor's series.
+func expNeg(x float64) float64 {
 	sum := 1.0
 	for n := 45.0; n > 0; n-- {
 		sum = 1 + sum*x/n
@@ -53,7 +53,7 @@ func ExpFloat64(random *rand.Rand) float64 {
 			return tailStart - Log(max(random.Float64(), 0x1p-54))
 		}
 		height := l.density + float32(float32(random.Float64())*(ziggurat[index-1].density-l.density))
-		if height < float32(density(x)) {
+		if height < float32(expNeg(x)) {
 			return x
 		}
 	}

@@ -4,12 +4,12 @@ import "time"
 
 // estimates are what the kernel derives from all earlier packets of a connection. The model draws them at random.
 type estimates struct {
-	timeout        time.Duration // before the first retransmission
-	probeTimeout   time.Duration // before a tail loss probe
-	slack          time.Duration // how late the retransmission timer may fire, so that new data can still restart it
-	window         int           // the congestion window, in segments
-	collapses      bool          // whether all segments fit into one retransmission
-	recoversSlowly bool          // whether new data waits until a gap is filled
+	timeout          time.Duration // before the first retransmission
+	probeTimeout     time.Duration // before a tail loss probe
+	slack            time.Duration // how late the retransmission timer may fire, so that new data can still restart it
+	window           int           // the congestion window, in segments
+	resendsAllAtOnce bool          // whether all segments fit into one retransmission
+	recoversSlowly   bool          // whether new data waits until a gap is filled
 }
 
 // history records earlier losses and late acknowledgements, which widen the ranges from which estimates are drawn.
@@ -21,33 +21,33 @@ type history struct {
 	stalledAt time.Duration
 }
 
-// stall records that an acknowledgement is overdue.
-func (h *history) stall(now time.Duration) {
+// noteOverdue records that an acknowledgement is overdue.
+func (h *history) noteOverdue(now time.Duration) {
 	if !h.stalled {
 		h.stalled, h.stalledAt = true, now
 	}
 }
 
-// recover records that an overdue acknowledgement has arrived, and how late it was.
-func (h *history) recover(now time.Duration) {
+// noteLateAck records that an overdue acknowledgement has arrived, and how late it was.
+func (h *history) noteLateAck(now time.Duration) {
 	if h.stalled {
 		h.stalled, h.lateBy = false, max(h.lateBy, now-h.stalledAt)
 	}
 }
 
-// fade reduces lateBy by an eighth. It is called for each normal round trip.
-func (h *history) fade() { h.lateBy -= h.lateBy / 8 }
+// decayLateness reduces lateBy by an eighth. It is called for each normal round trip.
+func (h *history) decayLateness() { h.lateBy -= h.lateBy / 8 }
 
 func (h *history) estimate(roundTrip time.Duration, draw func(n int) int) estimates {
 	const initialWindow, minWindow = 10, 2
 	shortest, longest := FirstTimeout(roundTrip)
 	variant := draw(8)
 	e := estimates{
-		timeout:        Between(shortest, longest, draw),
-		probeTimeout:   2 * spread(roundTrip, roundTrip+roundTrip/8+delayedAck, 7, draw),
-		window:         initialWindow,
-		collapses:      variant&1 == 0,
-		recoversSlowly: variant&2 != 0,
+		timeout:          Between(shortest, longest, draw),
+		probeTimeout:     2 * drawBetween(roundTrip, roundTrip+roundTrip/8+delayedAck, 7, draw),
+		window:           initialWindow,
+		resendsAllAtOnce: variant&1 == 0,
+		recoversSlowly:   variant&2 != 0,
 	}
 	if variant&4 != 0 {
 		e.slack = e.timeout / 8
@@ -56,7 +56,7 @@ func (h *history) estimate(roundTrip time.Duration, draw func(n int) int) estima
 		e.window -= draw(initialWindow - minWindow + 1)
 	}
 	if h.lateBy > minTimeout && draw(2) == 1 {
-		late := spread(0, h.lateBy, 16, draw)
+		late := drawBetween(0, h.lateBy, 16, draw)
 		e.timeout, e.probeTimeout = min(e.timeout+late*3/2, maxTimeout), e.probeTimeout+late/4
 	}
 	return e
@@ -64,10 +64,10 @@ func (h *history) estimate(roundTrip time.Duration, draw func(n int) int) estima
 
 // Between draws a time within a range. draw returns a number below n, and 0 selects the shortest time.
 func Between(shortest, longest time.Duration, draw func(n int) int) time.Duration {
-	return spread(shortest, longest, 32, draw)
+	return drawBetween(shortest, longest, 32, draw)
 }
 
-// spread draws one of levels evenly spaced times from shortest to longest.
-func spread(shortest, longest time.Duration, levels int, draw func(n int) int) time.Duration {
+// drawBetween draws one of levels evenly spaced times from shortest to longest.
+func drawBetween(shortest, longest time.Duration, levels int, draw func(n int) int) time.Duration {
 	return shortest + (longest-shortest)*time.Duration(draw(levels))/time.Duration(levels-1)
 }

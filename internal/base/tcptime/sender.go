@@ -68,7 +68,7 @@ func (s *Sender[T]) Send(content T) {
 		}
 		return
 	}
-	s.history.fade()
+	s.history.decayLateness()
 	s.queue = append(s.queue, segment[T]{content: content})
 	s.transmit(0, 1)
 	if !s.IsIdle() {
@@ -132,7 +132,7 @@ func (s *Sender[T]) transmit(from, to int) {
 		return
 	}
 	if s.delivered == len(s.queue) && s.state != backingOff {
-		s.history.recover(s.Path.Now())
+		s.history.noteLateAck(s.Path.Now())
 		s.Stop()
 	} else {
 		s.expectAcknowledgement(s.roundTrip())
@@ -152,7 +152,7 @@ func (s *Sender[T]) expectAcknowledgement(after time.Duration) {
 		return
 	}
 	if s.delivered == 0 && s.state != backingOff { // The sender may wait for more evidence of a gap.
-		after += spread(0, s.roundTrip()+delayedAck, 5, s.Path.Draw)
+		after += drawBetween(0, s.roundTrip()+delayedAck, 5, s.Path.Draw)
 	}
 	s.Path.After(after, func() { s.acknowledge(upTo-s.acknowledged, packet) })
 }
@@ -164,7 +164,7 @@ func (s *Sender[T]) acknowledge(delivered, packet int) {
 		return
 	}
 	if delivered > 0 {
-		s.history.recover(s.Path.Now())
+		s.history.noteLateAck(s.Path.Now())
 		s.remove(delivered)
 	}
 	switch {
@@ -188,7 +188,7 @@ func (s *Sender[T]) scheduleProbe() {
 	if s.IsIdle() || s.state == recovering {
 		return
 	}
-	s.history.stall(s.Path.Now())
+	s.history.noteOverdue(s.Path.Now())
 	wait := s.estimates.probeTimeout
 	if s.sent == 1 {
 		wait += minTimeout
@@ -224,7 +224,7 @@ func (s *Sender[T]) expire() {
 	s.state = backingOff
 	s.retransmissions++
 	s.setTimer(Backoff(s.estimates.timeout, s.retransmissions), s.expire)
-	if s.estimates.collapses {
+	if s.estimates.resendsAllAtOnce {
 		s.transmit(0, s.sent)
 	} else {
 		s.transmit(0, 1)

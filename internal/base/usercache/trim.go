@@ -67,7 +67,7 @@ func Trim() {
 	}
 	stamp := filepath.Join(folder, "trimmed")
 	info, err := os.Stat(stamp)
-	if added.Swap(0) < trimBytes && err == nil && time.Since(info.ModTime()).Abs() < trimInterval {
+	if addedBytes.Swap(0) < trimBytes && err == nil && time.Since(info.ModTime()).Abs() < trimInterval {
 		return
 	}
 	if file, err := os.OpenFile(stamp, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o600); err == nil {

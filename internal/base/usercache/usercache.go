@@ -26,8 +26,8 @@ func Folder() (string, error) {
 	return filepath.Join(cache, "windtunnel"), err
 }
 
-// added is the number of bytes that this process has added since it last trimmed the cache.
-var added atomic.Int64
+// addedBytes is the number of bytes that this process has added since it last trimmed the cache.
+var addedBytes atomic.Int64
 
 // Ensure creates an entry unless it exists, and calls Hold. See Create.
 func Ensure(path string, create func(draft string) error) error {
@@ -58,13 +58,13 @@ func Create(path string, create func(draft string) error) error {
 	if err := create(draft); err != nil {
 		return err
 	}
-	added.Add(sizeOf(draft))
+	addedBytes.Add(sizeOf(draft))
 	Touch(draft)
 	return os.Rename(draft, path)
 }
 
 // IsFull reports whether this process alone has added as much as the cache may keep.
-func IsFull() bool { return added.Load() >= maxBytes }
+func IsFull() bool { return addedBytes.Load() >= maxBytes }
 
 // Touch records the use of an entry.
 func Touch(path string) {

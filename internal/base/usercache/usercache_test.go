@@ -96,7 +96,7 @@ func TestTrimIsDueAfterAWhileOrALargeAddition(t *testing.T) {
 	cache := newCache(t)
 	for _, makeDue := range []func(){
 		func() { plant(t, cache, "trimmed", 2*trimInterval) },
-		func() { added.Add(trimBytes) },
+		func() { addedBytes.Add(trimBytes) },
 	} {
 		old := plant(t, cache, "nodes/"+hex(64), maxUnused+day)
 		plant(t, cache, "trimmed", 0)

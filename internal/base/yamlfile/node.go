@@ -34,13 +34,13 @@ func (n Node) Place() Place { return Place{Line: n.yaml.Line, Column: n.yaml.Col
 func (n Node) Errorf(key, format string, args ...any) error {
 	return &Error{
 		File: n.file.name, Place: n.Place(), Key: key,
-		Text: fmt.Sprintf(format, args...) + n.file.lookalike(n.yaml.Line),
+		Text: fmt.Sprintf(format, args...) + n.file.lookalikeWarning(n.yaml.Line),
 	}
 }
 
-// lookalike returns a warning about characters in a line that resemble others, which often come from web pages and
-// word processors.
-func (f *file) lookalike(line int) string {
+// lookalikeWarning returns a warning about characters in a line that resemble others, which often come from web pages
+// and word processors.
+func (f *file) lookalikeWarning(line int) string {
 	for _, l := range []struct{ character, name, instead string }{
 		{"\u00a0", "no-break space", "a space"}, {"\u200b", "zero-width space", "nothing"},
 		{"\ufeff", "byte order mark", "nothing"}, {"“", "typographic quote", `"`}, {"”", "typographic quote", `"`},
@@ -75,7 +75,7 @@ func (n Node) Text() (text string, ok bool) {
 	if n.file.isJSON && n.Empty() {
 		return "", true
 	}
-	return restoreBreaks.Replace(n.yaml.Value), n.yaml.Kind == yaml.ScalarNode
+	return lineBreakRestorer.Replace(n.yaml.Value), n.yaml.Kind == yaml.ScalarNode
 }
 
 // Items returns the items of a list. ok is false for other nodes.

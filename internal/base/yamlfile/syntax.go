@@ -19,7 +19,7 @@ func (f *file) syntaxError(err error) error {
 	at := Place{found.Mark.Line, found.Mark.Column}
 	began := Place{found.ContextMark.Line, found.ContextMark.Column}
 	mistake := func(at Place, format string, args ...any) error {
-		return &Error{File: f.name, Place: at, Text: fmt.Sprintf(format, args...) + f.lookalike(at.Line)}
+		return &Error{File: f.name, Place: at, Text: fmt.Sprintf(format, args...) + f.lookalikeWarning(at.Line)}
 	}
 	character := f.character(at)
 	for line := at.Line - 1; line <= at.Line; line++ {

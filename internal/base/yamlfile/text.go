@@ -56,10 +56,10 @@ func (f *file) version11() string {
 }
 
 // hideBreaks replaces the characters that end a line in YAML 1.1, but not in YAML 1.2, by Unicode noncharacters.
-// restoreBreaks undoes that.
+// lineBreakRestorer undoes that.
 var (
-	hideBreaks    = strings.NewReplacer("\u0085", "\ufdd0", "\u2028", "\ufdd1", "\u2029", "\ufdd2")
-	restoreBreaks = strings.NewReplacer("\ufdd0", "\u0085", "\ufdd1", "\u2028", "\ufdd2", "\u2029")
+	hideBreaks        = strings.NewReplacer("\u0085", "\ufdd0", "\u2028", "\ufdd1", "\u2029", "\ufdd2")
+	lineBreakRestorer = strings.NewReplacer("\ufdd0", "\u0085", "\ufdd1", "\u2028", "\ufdd2", "\u2029")
 )
 
 // asVersion11 changes a directive %YAML 1.2 to 1.1, the only version that the library accepts.

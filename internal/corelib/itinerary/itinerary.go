@@ -62,9 +62,9 @@ func (u *User) Failed(i int, now core.Instant, random *generate.Iteration) (paus
 	return pause
 }
 
-// Renews returns the steps that the user takes again because step i has failed with a status, in their order. They are
-// reset to not taken, so a step that fails now is taken again in the next iteration.
-func (u *User) Renews(i, status int) (steps []int) {
+// StepsToRenew returns the steps that the user takes again because step i has failed with a status, in their order.
+// They are reset to not taken, so a step that fails now is taken again in the next iteration.
+func (u *User) StepsToRenew(i, status int) (steps []int) {
 	has := func(r load.StatusRange) bool { return r.First <= status && status <= r.Last }
 	for k := range i {
 		if u.steps[k].RenewOn == "" {
@@ -86,15 +86,15 @@ func (u *User) Renews(i, status int) (steps []int) {
 func Settle(early *load.Sample, last stats.Outcome) {
 	switch last {
 	case stats.OK:
-		Excuse(early)
+		MarkOK(early)
 	case stats.Interrupted:
 		early.Outcome, early.Status, early.Cause, early.Err = last, 0, load.CauseStopped, nil
 	default:
 	}
 }
 
-// Excuse marks a failed request as OK. It is for failures that the job expects.
-func Excuse(s *load.Sample) { s.Outcome, s.Cause, s.Err, s.Exchange = stats.OK, "", nil, nil }
+// MarkOK marks a failed request as OK. It is for failures that the job expects.
+func MarkOK(s *load.Sample) { s.Outcome, s.Cause, s.Err, s.Exchange = stats.OK, "", nil, nil }
 
 // AddTraffic adds what a request has transferred to the sample of the step or iteration that it belongs to.
 func AddTraffic(to, of *load.Sample) {

@@ -37,8 +37,8 @@ func (i *Interim) Fields(c *wire.Coder) {
 // maxInterim bounds the interim totals in one message, in bytes.
 const maxInterim = 1 << 20
 
-// Fit returns as many of the totals as fit into one message.
-func Fit(all []Interim) (fitting []Interim) {
+// FitMessage returns as many of the totals as fit into one message.
+func FitMessage(all []Interim) (fitting []Interim) {
 	room := maxInterim
 	for i := range all {
 		if size := len(wire.Marshal(&all[i])); size <= room {

@@ -99,7 +99,7 @@ func (t *Totals) With(entries []*stats.Entry) *Totals {
 		if !next.isMeasured(e) {
 			continue
 		}
-		next.takeWaiting(e)
+		next.updateWaiting(e)
 		first := max(e.K-int64(e.Span), next.Begin+Windows(t.WarmUp, t.Window))
 		i := slices.IndexFunc(next.Parts, func(p Part) bool {
 			return p.Datacenter == e.Stream.Datacenter && p.Workflow == e.Stream.Workflow
@@ -127,9 +127,9 @@ func (t *Totals) With(entries []*stats.Entry) *Totals {
 	return &next
 }
 
-// ByPlan reports whether all requests were assigned to the warm-up by their planned starts. Otherwise only the
+// WarmUpByPlan reports whether all requests were assigned to the warm-up by their planned starts. Otherwise only the
 // window in which a request has ended is known, as in the ledgers of early releases.
-func (t *Totals) ByPlan() bool { return t.Divided == t.Entries }
+func (t *Totals) WarmUpByPlan() bool { return t.Divided == t.Entries }
 
 // isMeasured counts an entry, and reports whether it is to be added: its worker has divided it, or all of its windows
 // are after the warm-up. An entry covers the windows from e.K-e.Span to e.K.

@@ -20,8 +20,8 @@ func (w *Waiting) Fields(c *wire.Coder) {
 	wire.List(c, 2, (*[]stats.Step)(&w.Steps))
 }
 
-// takeWaiting replaces the waiting times of an entry's stream by the times in the entry.
-func (t *Totals) takeWaiting(e *stats.Entry) {
+// updateWaiting replaces the waiting times of an entry's stream by the times in the entry.
+func (t *Totals) updateWaiting(e *stats.Entry) {
 	t.Waiting = slices.DeleteFunc(t.Waiting, func(w Waiting) bool { return w.Stream == e.Stream })
 	if len(e.Waiting) > 0 {
 		t.Waiting = append(t.Waiting, Waiting{e.Stream, e.Waiting.Clone()})

@@ -34,12 +34,12 @@ import (
 )
 
 type options struct {
-	root     string
-	mutated  []string // patterns of packages
-	also     []string // patterns of further packages whose tests run
-	seed     uint64
-	size     int
-	parallel int
+	root       string
+	mutated    []string // patterns of packages
+	alsoTested []string // patterns of further packages whose tests run
+	seed       uint64
+	size       int
+	parallel   int
 }
 
 func main() {
@@ -50,7 +50,7 @@ func main() {
 	flag.IntVar(&o.parallel, "parallel", runtime.GOMAXPROCS(0), "the number of mutants that are judged at a time")
 	also := flag.String("also", "", "further packages whose tests run, with spaces between")
 	flag.Parse()
-	o.mutated, o.also = flag.Args(), strings.Fields(*also)
+	o.mutated, o.alsoTested = flag.Args(), strings.Fields(*also)
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	err := run(ctx, o, os.Stdout)
 	stop()
@@ -101,7 +101,7 @@ func run(ctx context.Context, o options, out io.Writer) error {
 
 // buildSuites returns a suite for each of the packages that has tests.
 func buildSuites(ctx context.Context, o options, dir, overlay string) ([]*suite, error) {
-	packages, err := listPackages(ctx, o.root, slices.Concat(o.also, o.mutated))
+	packages, err := listPackages(ctx, o.root, slices.Concat(o.alsoTested, o.mutated))
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 // answers_test.go, which send each request in every state.
 func TestEachRequestIsInTheTableOfAnswers(t *testing.T) {
 	handled, tested := map[string][]string{}, map[string]map[string]bool{}
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		folder, file := path.Split(s.name)
 		if folder != "core/gate/" && folder != "core/manager/" || s.test && file != "answers_test.go" {
 			continue

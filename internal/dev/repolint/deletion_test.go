@@ -12,9 +12,9 @@ import (
 // os.RemoveAll and rm -r descend into mount points, and a test's TMPDIR may have the user's files mounted in it. So
 // only package scratch may delete a directory tree.
 func TestTreesAreDeletedOnlyByPackageScratch(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		// The script in curl.go is for the user to run, and its folder has only the output of curl.
-		if s.test || s.overlaid() || s.name == "internal/search/races/journey/curl.go" {
+		if s.test || s.isStdOverlay() || s.name == "internal/search/races/journey/curl.go" {
 			continue
 		}
 		for n := range ast.Preorder(s.syntax) {

@@ -11,7 +11,7 @@ import (
 
 // A side effect must be a statement of its own. Readers miss it in the header of an if, a switch or a loop.
 func TestEffectsAreNotHiddenInHeaders(t *testing.T) {
-	for _, s := range ours(t) { // all Go files of the module
+	for _, s := range moduleSources(t) { // all Go files of the module
 		if s.generated {
 			continue
 		}

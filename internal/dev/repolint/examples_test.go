@@ -19,8 +19,8 @@ func TestFrameworkPackagesHaveAnExample(t *testing.T) {
 	framework := regexp.MustCompile(`^(core|core/rpc|core/stats|transport|sim(/.*)?)$`)
 	needT := []string{"sim/simtest", "sim/ops", "sim/cluster"}
 	hasExample := map[string]bool{}
-	for _, s := range ours(t) {
-		if !framework.MatchString(s.folder()) || strings.Contains(s.folder(), "/internal/") || s.overlaid() {
+	for _, s := range moduleSources(t) {
+		if !framework.MatchString(s.folder()) || strings.Contains(s.folder(), "/internal/") || s.isStdOverlay() {
 			continue
 		}
 		counts := func(e *doc.Example) bool { return e.Output != "" || slices.Contains(needT, s.folder()) }
@@ -35,7 +35,7 @@ func TestFrameworkPackagesHaveAnExample(t *testing.T) {
 }
 
 func TestExamplesCallWhatTheyShow(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if !s.test {
 			continue
 		}

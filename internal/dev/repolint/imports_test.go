@@ -63,8 +63,8 @@ func matchesAny(patterns []string, name string) bool {
 // importGraph maps each package of the module to its imports. Paths in the module are relative to it.
 func importGraph(t *testing.T) map[string][]string {
 	graph := map[string][]string{}
-	for _, s := range ours(t) {
-		if s.test || s.overlaid() {
+	for _, s := range moduleSources(t) {
+		if s.test || s.isStdOverlay() {
 			continue
 		}
 		for _, spec := range s.syntax.Imports {

@@ -18,7 +18,7 @@ func TestFunctionsThatTheArchitectureNamesExist(t *testing.T) {
 	page, err := os.ReadFile("docs/internals/architecture.md")
 	require.NoError(t, err)
 	declared := map[[2]string]bool{}
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		for _, decl := range s.syntax.Decls {
 			if f, is := decl.(*ast.FuncDecl); is {
 				declared[[2]string{s.name, f.Name.Name}] = true

@@ -14,7 +14,7 @@ const maxCommandLines = 10_000
 
 func TestCommandsOnlyParseFlagsAndPrint(t *testing.T) {
 	lines := 0
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if strings.HasPrefix(s.name, "cmd/") && !s.test {
 			lines += strings.Count(s.text, "\n")
 		}
@@ -24,7 +24,7 @@ func TestCommandsOnlyParseFlagsAndPrint(t *testing.T) {
 }
 
 func TestTheRootFolderHasOnlyReadmeAndExampleTests(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if s.folder() == "." && s.test && s.name != "readme_test.go" && s.name != "example_test.go" {
 			t.Errorf("%s: move it beside what it tests, or to internal/dev/e2e", s.name)
 		}
@@ -50,13 +50,13 @@ func listedPackages(t *testing.T) (supported, own []string) {
 
 // public reports whether the file is a part of a package that is not internal.
 func (s source) public() bool {
-	return !s.test && !s.overlaid() && !slices.Contains(strings.Split(s.folder(), "/"), "internal")
+	return !s.test && !s.isStdOverlay() && !slices.Contains(strings.Split(s.folder(), "/"), "internal")
 }
 
 func TestTheRootCommentClassifiesEveryPublicPackage(t *testing.T) {
 	listed := slices.Concat(listedPackages(t))
 	var public []string
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if s.public() && s.folder() != "." && !slices.Contains(public, s.folder()) {
 			public = append(public, s.folder())
 		}

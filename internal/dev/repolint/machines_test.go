@@ -12,7 +12,7 @@ import (
 func TestPropertiesHaveAFixedSeed(t *testing.T) {
 	const fixed = module + "/internal/dev/rapidseed"
 	usesRapid, isFixed := map[string]bool{}, map[string]bool{"internal/dev/rapidseed": true}
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		for _, imported := range s.syntax.Imports {
 			switch strings.Trim(imported.Path.Value, `"`) {
 			case "pgregory.net/rapid":
@@ -31,7 +31,7 @@ func TestPropertiesHaveAFixedSeed(t *testing.T) {
 
 func TestTestsRunGitOnlyThroughNeedGit(t *testing.T) {
 	startsGit := regexp.MustCompile(`exec\.Command\w*\(.*"git"|"git (init|commit)`)
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if s.test && startsGit.MatchString(s.text) {
 			t.Errorf("%s: call need.Git, which skips without git and ignores the user's configuration", s.name)
 		}

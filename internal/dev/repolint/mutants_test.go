@@ -20,7 +20,7 @@ func TestMutantsStillApply(t *testing.T) {
 	mutants, err := mutate.Load("testdata/mutants")
 	require.NoError(t, err)
 	tests := map[string]bool{}
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		for _, decl := range s.syntax.Decls {
 			if f, ok := decl.(*ast.FuncDecl); ok && s.test {
 				tests[s.folder()+" "+f.Name.Name] = true

@@ -16,7 +16,7 @@ import (
 // it identifies one place in the code.
 func TestRareBranchesAreListedAndHaveOnePlaceEach(t *testing.T) {
 	var points []string
-	for _, s := range ours(t) { // the Go files of this module
+	for _, s := range moduleSources(t) { // the Go files of this module
 		if s.test || !strings.HasPrefix(s.name, "core/") || strings.HasPrefix(s.name, "core/envtest/") {
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 // core.Rules.Assert reports only the name of a broken rule. So the roles in core/ (gate, manager, worker and client)
 // must use checks that also report what was expected and found.
 func TestCoreDoesNotCallRulesAssert(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if s.test || !strings.HasPrefix(s.name, "core/") {
 			continue
 		}

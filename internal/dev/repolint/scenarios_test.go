@@ -9,7 +9,7 @@ import (
 // A scenario or an invariant that is never called does not run, and no other test would notice.
 func TestEveryScenarioAndInvariantIsRegistered(t *testing.T) {
 	made, called := map[string]string{}, map[string]bool{}
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if !strings.HasPrefix(s.name, "scenarios/") || s.test {
 			continue
 		}

@@ -45,8 +45,9 @@ type source struct {
 
 func (s source) folder() string { return path.Dir(s.name) }
 
-// overlaid reports whether the file is a part of a package of the standard library, to which package overlay adds it.
-func (s source) overlaid() bool {
+// isStdOverlay reports whether the file is a part of a package of the standard library, to which package overlay adds
+// it.
+func (s source) isStdOverlay() bool {
 	return strings.HasPrefix(s.name, "internal/search/overlay/_std/") || strings.Contains(s.name, "/sqlhook/_sql/")
 }
 
@@ -109,8 +110,8 @@ func listFiles(withNestedModules bool) []string {
 	return names
 }
 
-// ours returns all Go files of the module.
-func ours(t *testing.T) []source {
+// moduleSources returns all Go files of the module.
+func moduleSources(t *testing.T) []source {
 	t.Helper()
 	all, err := sources()
 	require.NoError(t, err)
@@ -119,7 +120,7 @@ func ours(t *testing.T) []source {
 }
 
 func TestFilesFunctionsAndLinesAreShort(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if s.generated {
 			continue
 		}
@@ -148,7 +149,7 @@ func TestFilesFunctionsAndLinesAreShort(t *testing.T) {
 
 func TestNamesSayWhatIsInside(t *testing.T) {
 	banned := []string{"util", "utils", "common", "helper", "helpers", "misc", "types"}
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		file := strings.TrimSuffix(strings.TrimSuffix(path.Base(s.name), ".go"), "_test")
 		if slices.Contains(banned, file) || slices.Contains(banned, s.syntax.Name.Name) {
 			t.Errorf("%s: a file or package named %v says nothing: name it after its idea", s.name, banned)
@@ -168,8 +169,8 @@ func TestNamesSayWhatIsInside(t *testing.T) {
 
 func TestEveryPackageHasAPackageComment(t *testing.T) {
 	comments := map[string]string{} // the longest package comment, by folder
-	for _, s := range ours(t) {
-		if s.test || s.overlaid() {
+	for _, s := range moduleSources(t) {
+		if s.test || s.isStdOverlay() {
 			continue
 		}
 		if _, known := comments[s.folder()]; !known || len(s.syntax.Doc.Text()) > len(comments[s.folder()]) {

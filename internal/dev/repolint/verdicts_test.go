@@ -21,7 +21,7 @@ func TestOnlyVerdictsClaimASuccess(t *testing.T) {
 		},
 	} {
 		claim, isUsed := regexp.MustCompile(words), false
-		for _, s := range ours(t) {
+		for _, s := range moduleSources(t) {
 			if s.test || !matchesAny([]string{"cmd/...", "internal/...", "sim/..."}, s.folder()) {
 				continue
 			}
@@ -47,7 +47,7 @@ func TestOnlyVerdictsClaimASuccess(t *testing.T) {
 // An account.Cause says why a failure does not count, and only account.Judge may accept it. Converting a Cause to an
 // account.Reason would bypass that check.
 func TestOnlyAccountJudgeSetsAFailureAside(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		for node := range ast.Preorder(s.syntax) {
 			if call, ok := node.(*ast.CallExpr); ok && !s.test && types.ExprString(call.Fun) == "account.Reason" {
 				t.Errorf("%s:%d: give the facts of the failure to account.Judge instead", s.name, s.line(call.Pos()))

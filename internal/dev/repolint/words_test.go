@@ -15,7 +15,7 @@ import (
 )
 
 func TestExportedNamesAreDocumented(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		// The methods of package sqlhook replace methods that database/sql documents.
 		if s.test || s.generated || s.syntax.Name.Name == "main" || strings.Contains(s.name, "/sqlhook/_sql/") {
 			continue
@@ -87,12 +87,12 @@ func isExplained(f *ast.FuncDecl) bool {
 
 // A reader cannot see at the place of use what an init function registers or a dot import declares.
 func TestNoInitFunctionsOrDotImports(t *testing.T) {
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		if s.folder() == "internal/dev/rapidseed" { // Tests import it for that effect alone.
 			continue
 		}
 		for _, decl := range s.syntax.Decls {
-			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" && !s.overlaid() {
+			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv == nil && f.Name.Name == "init" && !s.isStdOverlay() {
 				t.Errorf("%s:%d: an init function: call it from where it matters", s.name, s.line(f.Pos()))
 			}
 		}
@@ -108,7 +108,7 @@ func TestNoInitFunctionsOrDotImports(t *testing.T) {
 // they do not match themselves.
 func TestNothingIsLeftForLater(t *testing.T) {
 	later := regexp.MustCompile(`\b(TO` + `DO|FIX` + `ME|X` + `XX)\b|\bt\.Skip`)
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		lines := strings.Split(s.text, "\n")
 		for i, line := range lines {
 			mark := later.FindString(line)
@@ -259,7 +259,7 @@ func TestCommentsAndPagesArePlainEnglish(t *testing.T) {
 			t.Errorf("%s:%d: %q: use the standard term", name, line, word)
 		}
 	}
-	for _, s := range ours(t) {
+	for _, s := range moduleSources(t) {
 		for _, group := range s.syntax.Comments {
 			for _, comment := range group.List {
 				check(s.name, s.line(comment.Pos()), comment.Text)

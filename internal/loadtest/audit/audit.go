@@ -91,14 +91,14 @@ func AddsUp(r *results.Document) error {
 	return errors.Join(problems...)
 }
 
-// Explains returns an error if received, the number of requests that the target has counted, lies outside the bounds
-// that a result states. It assumes that all failed requests have reached the target.
-func Explains(r *results.Document, received uint64) error {
+// CheckReceived returns an error if received, the number of requests that the target has counted, lies outside the
+// bounds that a result states. It assumes that all failed requests have reached the target.
+func CheckReceived(r *results.Document, received uint64) error {
 	return explains(r, received, r.Requests+Sum(r).RefusedSent-r.Unknown-r.Interrupted)
 }
 
-// ExplainsUnderFaults is Explains for a network in which a request may fail before it reaches the target.
-func ExplainsUnderFaults(r *results.Document, received uint64) error {
+// CheckReceivedUnderFaults is Explains for a network in which a request may fail before it reaches the target.
+func CheckReceivedUnderFaults(r *results.Document, received uint64) error {
 	return explains(r, received, r.OK)
 }
 

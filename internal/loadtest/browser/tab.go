@@ -176,8 +176,8 @@ func (t *Tab) Click(selector string, whilePressed func()) error {
 	return errors.Join(err, mouse("mouseReleased"))
 }
 
-// Picture writes a screenshot of the tab to a file.
-func (t *Tab) Picture(file string) error {
+// Screenshot writes a screenshot of the tab to a file.
+func (t *Tab) Screenshot(file string) error {
 	var picture struct{ Data []byte }
 	if err := t.call("Page.bringToFront", nil); err != nil {
 		return err

@@ -36,7 +36,7 @@ const (
 type Authority struct {
 	certificate *x509.Certificate
 	key         crypto.Signer
-	tokens      []byte // the key from which the secrets of join tokens are derived
+	tokenKey    []byte // the key from which the secrets of join tokens are derived
 	now         func() time.Time
 }
 
@@ -132,7 +132,7 @@ func OpenAuthority(dir string, now func() time.Time) (*Authority, error) {
 		return nil, fmt.Errorf("certificate authority in %s: %w", dir, err)
 	}
 	tokens := mac(encoded, []byte("windtunnel tokens 1"))
-	return &Authority{certificate: pair.Leaf, key: key, tokens: tokens, now: now}, nil
+	return &Authority{certificate: pair.Leaf, key: key, tokenKey: tokens, now: now}, nil
 }
 
 func mac(key, message []byte) []byte {

@@ -319,7 +319,7 @@ func TestAnAuthorityIsMadeOnceAndOnlyForItsOwner(t *testing.T) {
 	again, err := CreateAuthority(dir, c.Now)
 	require.NoError(t, err)
 	require.Equal(t, first.certificate, again.certificate)
-	require.Equal(t, first.tokens, again.tokens)
+	require.Equal(t, first.tokenKey, again.tokenKey)
 	for _, path := range []string{dir, filepath.Join(dir, keyFile)} {
 		info, err := os.Stat(path)
 		require.NoError(t, err)

@@ -65,7 +65,7 @@ func (f Files) parse(texts [][]byte, config Config) (*credentials, error) {
 		return nil, fmt.Errorf("%s: %w", f.Certificate, err)
 	}
 	return &credentials{
-		certificate: &pair, trusted: trusted, first: firstToEnd(chain, trusted, config.Now()),
+		certificate: &pair, trusted: trusted, firstExpiring: firstToExpire(chain, trusted, config.Now()),
 	}, nil
 }
 

@@ -109,8 +109,8 @@ func chainsOf(chain, trusted []*x509.Certificate, now time.Time) ([][]*x509.Cert
 	})
 }
 
-// firstToEnd returns the certificate whose expiry ends the validity of a node's chain. The chain must be valid now.
-func firstToEnd(chain, trusted []*x509.Certificate, now time.Time) (first *x509.Certificate) {
+// firstToExpire returns the certificate whose expiry ends the validity of a node's chain. The chain must be valid now.
+func firstToExpire(chain, trusted []*x509.Certificate, now time.Time) (first *x509.Certificate) {
 	chains, _ := chainsOf(chain, trusted, now)
 	byEnd := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 	for _, valid := range chains { // One valid chain is enough, so the longest-lived counts.

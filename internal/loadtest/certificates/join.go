@@ -70,8 +70,8 @@ func newRequest(peer core.Peer) (*ecdsa.PrivateKey, request, error) {
 	return key, request{Wanted: wanted}, err
 }
 
-// signed returns the bytes that the key of the current certificate signs to renew it.
-func signed(wanted []byte) []byte {
+// bytesToSign returns the bytes that the key of the current certificate signs to renew it.
+func bytesToSign(wanted []byte) []byte {
 	sum := sha256.Sum256(append([]byte("windtunnel renewal 1\n"), wanted...))
 	return sum[:]
 }
@@ -109,7 +109,7 @@ func (a *Authority) permit(r request) (peer core.Peer, key *ecdsa.PublicKey, err
 		peer, err = a.permitRenewal(r)
 		return peer, key, err
 	}
-	if !hmac.Equal(r.Proof, mac(mac(a.tokens, r.Claims), r.Wanted)) {
+	if !hmac.Equal(r.Proof, mac(mac(a.tokenKey, r.Claims), r.Wanted)) {
 		return peer, nil, errors.New("the token is not from this cluster's authority")
 	}
 	var token claims
@@ -135,7 +135,7 @@ func (a *Authority) permitRenewal(r request) (peer core.Peer, err error) {
 		return peer, err
 	}
 	key, ok := present.PublicKey.(*ecdsa.PublicKey)
-	if !ok || !ecdsa.VerifyASN1(key, signed(r.Wanted), r.Signature) {
+	if !ok || !ecdsa.VerifyASN1(key, bytesToSign(r.Wanted), r.Signature) {
 		return peer, fmt.Errorf("the key of the certificate of %s has not signed the request", peer)
 	}
 	return peer, nil

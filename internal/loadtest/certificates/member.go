@@ -46,9 +46,9 @@ type Member struct {
 type credentials struct {
 	certificate *tls.Certificate
 	trusted     []*x509.Certificate
-	// first is the certificate in the node's chain that expires first. It is nil if the node renews its certificate
-	// itself.
-	first *x509.Certificate
+	// firstExpiring is the certificate in the node's chain that expires first. It is nil if the node renews its
+	// certificate itself.
+	firstExpiring *x509.Certificate
 }
 
 // isDue reports whether the certificate has to be renewed: half of its life is over, or it is not valid yet.
@@ -176,7 +176,7 @@ func renewed(ctx context.Context, config Config, old *credentials) (*credentials
 		return nil, errors.New("the key of the present certificate is not of ECDSA")
 	}
 	r.Certificate = old.certificate.Leaf.Raw
-	if r.Signature, err = ecdsa.SignASN1(rand.Reader, present, signed(r.Wanted)); err != nil {
+	if r.Signature, err = ecdsa.SignASN1(rand.Reader, present, bytesToSign(r.Wanted)); err != nil {
 		return nil, err
 	}
 	return obtain(ctx, config, key, r, func(c *x509.Certificate) bool {
@@ -240,7 +240,7 @@ const renewInterval = time.Minute
 // Run renews the certificate, and rereads the list of revoked peers, until ctx ends.
 func (m *Member) Run(ctx context.Context) {
 	if m.config.Revoked != nil {
-		go m.config.Revoked.file.Follow(ctx, m.config.Log, revokedText)
+		go m.config.Revoked.file.Follow(ctx, m.config.Log, revokedListName)
 	}
 	ticker := time.NewTicker(renewInterval)
 	defer ticker.Stop()
@@ -272,15 +272,15 @@ func (m *Member) refresh(ctx context.Context) {
 // remind warns if somebody has to replace a certificate soon.
 func (m *Member) remind(c *credentials) {
 	now := m.config.Now()
-	if c.first == nil || !endsSoon(c.first, now) {
+	if c.firstExpiring == nil || !endsSoon(c.firstExpiring, now) {
 		return
 	}
 	text := "a certificate ends soon: replace its file"
-	if now.After(c.first.NotAfter) {
+	if now.After(c.firstExpiring.NotAfter) {
 		text = "a certificate has ended, and connections fail: replace its file"
 	}
-	if m.reminder.isDue(now, c.first.NotAfter, text) {
-		m.config.Log.Warn(text, "certificate", c.first.Subject.String(), "until", c.first.NotAfter.UTC())
+	if m.reminder.isDue(now, c.firstExpiring.NotAfter, text) {
+		m.config.Log.Warn(text, "certificate", c.firstExpiring.Subject.String(), "until", c.firstExpiring.NotAfter.UTC())
 	}
 }
 
@@ -295,8 +295,8 @@ func (m *Member) remindOfToken() {
 // Ends returns the earliest expiry of a certificate or token that an operator has to replace.
 func (m *Member) Ends() time.Time {
 	switch c := m.current.Load(); {
-	case c.first != nil:
-		return c.first.NotAfter
+	case c.firstExpiring != nil:
+		return c.firstExpiring.NotAfter
 	case m.authority != nil:
 		return m.authority.certificate.NotAfter
 	}

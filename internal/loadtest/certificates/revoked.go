@@ -16,8 +16,8 @@ type Revoked struct {
 	file *livefile.File[map[core.Peer]bool]
 }
 
-// revokedText names the list in the log.
-const revokedText = "the list of revoked certificates"
+// revokedListName names the list in the log.
+const revokedListName = "the list of revoked certificates"
 
 // ReadRevoked reads a list.
 func ReadRevoked(path string) (*Revoked, error) {

@@ -54,18 +54,18 @@ func TestRevokedPeersAreRefused(t *testing.T) {
 
 	write := func(text string) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o600))
-		revoked.file.Refresh(m.config.Log, revokedText)
+		revoked.file.Refresh(m.config.Log, revokedListName)
 	}
 	write("") // an editor has truncated the file, and has not written the new content yet
 	require.Len(t, try("ann"), 3)
 	write("client ben\nann\n")
 	for range 2 {
-		revoked.file.Refresh(m.config.Log, revokedText)
+		revoked.file.Refresh(m.config.Log, revokedListName)
 	}
 	require.Equal(t, 1, strings.Count(log.String(), "line 2: want a role and a name"), "a problem is logged once")
 	require.Len(t, try("ann"), 3, "a list with a mistake changes nothing")
 	write("client ben")
-	revoked.file.Refresh(m.config.Log, revokedText)
+	revoked.file.Refresh(m.config.Log, revokedListName)
 	require.Equal(t, []error{nil, nil}, try("ann"))
 	require.Len(t, try("ben"), 3)
 

@@ -50,7 +50,7 @@ func (a *Authority) NewToken(role, name string, valid time.Duration) (string, er
 		return "", err
 	}
 	encoding := base64.RawURLEncoding
-	return tokenPrefix + encoding.EncodeToString(signed) + "." + encoding.EncodeToString(mac(a.tokens, signed)), nil
+	return tokenPrefix + encoding.EncodeToString(signed) + "." + encoding.EncodeToString(mac(a.tokenKey, signed)), nil
 }
 
 // CheckToken returns an error if the role, name or validity period is not allowed in a token.

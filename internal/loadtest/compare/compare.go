@@ -42,9 +42,9 @@ type Line struct {
 	// percentage points. It is nil if a figure was not measured.
 	Change *Change
 
-	ranges [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
-	needs  uint64            // about how many samples each run needs for this quantile to get an interval
-	tags   results.Tags      // of a step, or of a workflow without steps, in B
+	ranges        [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
+	samplesNeeded uint64            // about how many samples each run needs for this quantile to get an interval
+	tags          results.Tags      // of a step, or of a workflow without steps, in B
 	// hasMoreErrors is set for a response time if clearly more requests have failed in B. Failures are often quick, so
 	// B may only seem faster.
 	hasMoreErrors bool
@@ -136,7 +136,7 @@ func whole(d *results.Document) part {
 		untimed: untimed(d.Requests, d.Causes, &d.Latency), timeouts: d.Unknown,
 	}
 	if d.Series != nil {
-		p.points = settled(d, d.Series.Points)
+		p.points = afterWarmUp(d, d.Series.Points)
 	}
 	return p
 }
@@ -150,7 +150,7 @@ func partOf(d *results.Document, w *results.Workflow) part {
 	if d.Series != nil {
 		for _, line := range d.Series.Workflows {
 			if line.Name == w.Name {
-				p.points = settled(d, line.Points)
+				p.points = afterWarmUp(d, line.Points)
 			}
 		}
 	}
@@ -166,7 +166,7 @@ func stepOf(d *results.Document, workflow string, s *results.Step) part {
 	if d.Series != nil {
 		for _, line := range d.Series.Steps {
 			if line.Workflow == workflow && line.Name == s.Name {
-				p.points = settled(d, line.Points)
+				p.points = afterWarmUp(d, line.Points)
 			}
 		}
 	}
@@ -206,7 +206,7 @@ func timeLines(of Line, a, b part) (all []Line) {
 		l.Change = relative(l.A, l.B, a.times.Intervals[f.Name], b.times.Intervals[f.Name])
 		if l.Change != nil && l.Change.Low == nil && f.Figure == threshold.Quantile && f.Quantile < 1 {
 			const beyond = 10 // requests that are slower than the quantile
-			l.needs = max(2*min(a.requests, b.requests), uint64(math.Round(beyond/(1-f.Quantile))))
+			l.samplesNeeded = max(2*min(a.requests, b.requests), uint64(math.Round(beyond/(1-f.Quantile))))
 		}
 		if l.Change != nil && a.untimed+b.untimed+a.timeouts+b.timeouts > 0 {
 			l.ranges = [2]*results.Range{a.rangeOf(&f), b.rangeOf(&f)}

@@ -32,7 +32,7 @@ func simulated(random *rand.Rand, slower, failing float64) *results.Document {
 		course.Callbacks().Windows([]stats.Window{{K: 1000 + k, Revision: 1, Parts: []stats.Part{p}}})
 	}
 	p50 := float64(all.Measures.Latency.Quantile(0.5)) / 1e6
-	low, high, _ := course.Intervals(series.Timed{}, 0, nil)(0.5)
+	low, high, _ := course.Intervals(series.TimeSelector{}, 0, nil)(0.5)
 	return &results.Document{
 		Requests: all.Counts.Sent(), OK: all.Counts.OK, Failed: all.Counts.Failed, Rate: 50, Series: course.Series(),
 		Latency: results.Quantiles{

@@ -112,10 +112,10 @@ func (l Limit) doubt(line *Line) string {
 	switch {
 	case l.mayBeExceededByUnanswered(line):
 		return "the requests without a response could exceed the limit"
-	case line.needs > 0 && line.isOfIterations():
-		return fmt.Sprintf("%sabout %d iterations, over 10 s or more", tooShort, line.needs)
-	case line.needs > 0:
-		return fmt.Sprintf("%sabout %d requests, over 10 s or more", tooShort, line.needs)
+	case line.samplesNeeded > 0 && line.isOfIterations():
+		return fmt.Sprintf("%sabout %d iterations, over 10 s or more", tooShort, line.samplesNeeded)
+	case line.samplesNeeded > 0:
+		return fmt.Sprintf("%sabout %d requests, over 10 s or more", tooShort, line.samplesNeeded)
 	case line.Change.Low != nil || !l.isBeyond(line.Change):
 		return ""
 	case line.Figure == "error_rate":

@@ -18,8 +18,8 @@ func alike(a, b *results.Document) (_, _ *results.Document) {
 	return x.AsMeasured(), y.AsMeasured()
 }
 
-// settled drops the first points of a series, which may have warm-up requests, if measured totals are compared.
-func settled(d *results.Document, points []series.Point) []series.Point {
+// afterWarmUp drops the first points of a series, which may have warm-up requests, if measured totals are compared.
+func afterWarmUp(d *results.Document, points []series.Point) []series.Point {
 	if d.Measured == nil || d.Series.StepMS <= 0 {
 		return points
 	}

@@ -158,8 +158,8 @@ func TestCurlOptionsThatCannotBeConvertedAreReported(t *testing.T) {
 	}
 }
 
-// recorded is a browser recording in the HAR format.
-const recorded = `{"log": {"version": "1.2", "entries": [
+// harRecording is a browser recording in the HAR format.
+const harRecording = `{"log": {"version": "1.2", "entries": [
 	{"startedDateTime": "2026-05-01T10:00:00.000Z", "time": 100, "_resourceType": "document", "request":
 		{"method": "GET", "url": "http://127.0.0.1:8080/", "headers": [{"name": ":authority", "value": "x"},
 		{"name": "Host", "value": "x"},
@@ -175,7 +175,7 @@ const recorded = `{"log": {"version": "1.2", "entries": [
 
 func TestARecordingBecomesStepsOfAUser(t *testing.T) {
 	for _, prefix := range []string{"", "\ufeff"} {
-		file, err := HAR([]byte(prefix+recorded), HAROptions{NoStatic: true, Pauses: true})
+		file, err := HAR([]byte(prefix+harRecording), HAROptions{NoStatic: true, Pauses: true})
 		require.NoError(t, err)
 		require.Contains(t, string(file.Text), "Left out: 1 to 127.0.0.1:9090")
 		require.Contains(t, string(file.Text), "1 requests for static files")
@@ -191,9 +191,9 @@ func TestARecordingBecomesStepsOfAUser(t *testing.T) {
 		require.Equal(t, []string{"old=1"}, header(login.Target, "Cookie"), "cookies that responses set are left out")
 		require.Equal(t, "a: 'b' ${!c}", string(login.Target.Body))
 	}
-	_, err := HAR([]byte(strings.ReplaceAll(recorded, `Z", "time"`, `+0000", "time"`)), HAROptions{})
+	_, err := HAR([]byte(strings.ReplaceAll(harRecording, `Z", "time"`, `+0000", "time"`)), HAROptions{})
 	require.NoError(t, err, "some programs write the time zone as +0000")
-	file, err := HAR([]byte(recorded), HAROptions{Host: "127.0.0.1:9090"})
+	file, err := HAR([]byte(harRecording), HAROptions{Host: "127.0.0.1:9090"})
 	require.NoError(t, err)
 	require.Equal(t, "http://127.0.0.1:9090/count", target(t, file).URL)
 	for text, want := range map[string]string{
@@ -202,7 +202,7 @@ func TestARecordingBecomesStepsOfAUser(t *testing.T) {
 		_, err := HAR([]byte(text), HAROptions{})
 		require.ErrorContains(t, err, want)
 	}
-	_, err = HAR([]byte(recorded), HAROptions{Host: "a"})
+	_, err = HAR([]byte(harRecording), HAROptions{Host: "a"})
 	require.ErrorContains(t, err, "no request to a: the file has 3 to 127.0.0.1:8080, 1 to 127.0.0.1:9090")
 }
 

@@ -18,17 +18,17 @@ import (
 // command collects the options of a curl command while they are parsed.
 type command struct {
 	request
-	folder  string // folder of the job file; "": the working directory
-	stdin   string // curl's standard input, if the command line provides it
-	address string // the URL as the command has it
-	data    []data
-	query   []string
-	parts   []part
-	upload  string // name of the file to upload
-	cookies []string
-	left    []string        // names of default headers that the command suppresses
-	flags   map[string]bool // see setsFlag
-	hops    int             // --max-redirs
+	folder     string // folder of the job file; "": the working directory
+	stdin      string // curl's standard input, if the command line provides it
+	address    string // the URL as the command has it
+	data       []data
+	query      []string
+	parts      []part
+	upload     string // name of the file to upload
+	cookies    []string
+	suppressed []string        // names of default headers that the command suppresses
+	flags      map[string]bool // see setsFlag
+	hops       int             // --max-redirs
 }
 
 // Curl converts a curl command line for a POSIX shell or for Windows, as browsers and API documentation give it. The
@@ -52,7 +52,7 @@ func Curl(text, folder, target string) (*File, error) {
 		return nil, err
 	}
 	c := &command{folder: folder, stdin: line.stdin, flags: map[string]bool{}, hops: load.MaxRedirects}
-	if line.more {
+	if line.hasMoreCommands {
 		c.note("not taken over: the commands after the first one")
 	}
 	for _, g := range arguments.given {
@@ -60,7 +60,7 @@ func Curl(text, folder, target string) (*File, error) {
 			if err := g.convert(c, g.value); err != nil {
 				return nil, fmt.Errorf("curl's option --%s: %w", g.name, err)
 			}
-		} else if g.noted {
+		} else if g.needsNote {
 			c.note("not taken over: curl's option %s", strings.TrimSpace(g.name+" "+shownValue(g.name, g.value)))
 		}
 	}
@@ -81,7 +81,7 @@ func shownValue(option, value string) string {
 	if login, host, ok := strings.Cut(value, "@"); ok && strings.Contains(login, ":") { // A proxy needs no scheme.
 		value = redact.Hidden + "@" + host
 	}
-	return shown(value)
+	return displayText(value)
 }
 
 // convertedOptions are the options that a job file has keys for. In "X/request=", X is the option's short name, request
@@ -89,7 +89,7 @@ func shownValue(option, value string) string {
 var convertedOptions = map[string]func(c *command, value string) error{
 	"url=": func(c *command, v string) error {
 		if c.address != "" {
-			c.note("not taken over: a second URL, %s", shown(v))
+			c.note("not taken over: a second URL, %s", displayText(v))
 			return nil
 		}
 		c.address = v
@@ -110,20 +110,20 @@ var convertedOptions = map[string]func(c *command, value string) error{
 	"u/user=": func(c *command, v string) error {
 		// variableMark and variableEnd enclose the name of a shell variable in a parsed word.
 		if !strings.Contains(v, ":") && !strings.Contains(v, variableMark) {
-			c.note("curl asks for the password of %s: set the variable PASSWORD to it", shown(v))
+			c.note("curl asks for the password of %s: set the variable PASSWORD to it", displayText(v))
 			v += ":" + variableMark + "PASSWORD" + variableEnd
 		}
-		c.set("basic", quote(variables(v, inSecret)))
+		c.set("basic", quote(convertVariables(v, inSecret)))
 		return nil
 	},
-	"oauth2-bearer=": func(c *command, v string) error { c.set("bearer", quote(variables(v, inSecret))); return nil },
+	"oauth2-bearer=": func(c *command, v string) error { c.set("bearer", quote(convertVariables(v, inSecret))); return nil },
 	"A/user-agent=":  func(c *command, v string) error { return c.addHeaderLine("User-Agent: " + v) },
 	"e/referer=": func(c *command, v string) error {
 		return c.addHeaderLine("Referer: " + strings.TrimSuffix(v, ";auto"))
 	},
 	"b/cookie=": func(c *command, v string) error {
 		if !strings.Contains(v, "=") && !strings.Contains(v, variableMark) {
-			c.note("not taken over: cookies of the file %s", shown(v))
+			c.note("not taken over: cookies of the file %s", displayText(v))
 			return nil
 		}
 		c.cookies = append(c.cookies, v)
@@ -132,7 +132,7 @@ var convertedOptions = map[string]func(c *command, value string) error{
 	"r/range=": func(c *command, v string) error { return c.addHeaderLine("Range: bytes=" + v) },
 	"C/continue-at=": func(c *command, v string) error {
 		if n, _ := strconv.ParseUint(v, 10, 63); n == 0 {
-			c.note("not taken over: curl's option continue-at %s", shown(v))
+			c.note("not taken over: curl's option continue-at %s", displayText(v))
 			return nil
 		}
 		return c.addHeaderLine("Range: bytes=" + v + "-")
@@ -153,7 +153,7 @@ var convertedOptions = map[string]func(c *command, value string) error{
 	"E/cert=": func(c *command, v string) error {
 		name, _, hasPassword := strings.Cut(v, ":")
 		if hasPassword {
-			c.note("not taken over: the password of %s: a job needs the key without one", shown(name))
+			c.note("not taken over: the password of %s: a job needs the key without one", displayText(name))
 		}
 		c.set("certificate", c.fileName(name))
 		return nil
@@ -213,7 +213,7 @@ func (c *command) addHeaderLine(line string) error {
 			return fmt.Errorf("%q: must be a name and a value, like \"Accept: text/plain\"", line)
 		}
 	} else if value == "" {
-		c.left = append(c.left, name)
+		c.suppressed = append(c.suppressed, name)
 		return nil
 	}
 	switch strings.ToLower(name) {
@@ -228,7 +228,7 @@ func (c *command) addHeaderLine(line string) error {
 	if namesSecret(name) {
 		place = inSecret
 	}
-	c.addHeader(name, variables(value, place))
+	c.addHeader(name, convertVariables(value, place))
 	return nil
 }
 
@@ -242,7 +242,7 @@ func (c *command) hasHeader(name string) bool {
 // defaultHeader adds a header that curl sends unless an option anywhere in the command overrides it.
 func (c *command) defaultHeader(name, value string) {
 	isName := func(other string) bool { return strings.EqualFold(other, name) }
-	if !c.hasHeader(name) && !slices.ContainsFunc(c.left, isName) {
+	if !c.hasHeader(name) && !slices.ContainsFunc(c.suppressed, isName) {
 		c.addHeader(name, value)
 	}
 }
@@ -263,7 +263,7 @@ func (c *command) file(target string) (*File, error) {
 		c.unset("basic")
 	}
 	if len(c.cookies) > 0 {
-		c.defaultHeader("Cookie", variables(strings.Join(c.cookies, ";"), inSecret))
+		c.defaultHeader("Cookie", convertVariables(strings.Join(c.cookies, ";"), inSecret))
 	}
 	if c.flags["json"] {
 		c.defaultHeader("Accept", "application/json")
@@ -302,13 +302,13 @@ func (c *command) locate(j *job) error {
 				if !strings.Contains(user, ":") {
 					user += ":"
 				}
-				c.set("basic", quote(variables(user, inSecret)))
+				c.set("basic", quote(convertVariables(user, inSecret)))
 			}
 			rest = rest[at+1:]
 		}
 		address = scheme + "://" + rest
 	}
-	written := variables(address, inURL)
+	written := convertVariables(address, inURL)
 	if variableHost.MatchString(written) {
 		j.name, c.name = "request", "request"
 		c.origin, c.url = cutOrigin(written)
@@ -324,7 +324,7 @@ func (c *command) locate(j *job) error {
 	if !c.flags["path-as-is"] {
 		place = withoutDots(place)
 	}
-	j.name, j.target, c.url, c.name = nameOf(target), target, place, names{}.of(place)
+	j.name, j.target, c.url, c.name = nameOf(target), target, place, names{}.uniqueFor(place)
 	c.origin = target
 	return nil
 }
@@ -356,7 +356,7 @@ var (
 func withoutGlobs(address string) (string, error) {
 	if globRange.MatchString(address) || globList.MatchString(address) {
 		return "", fmt.Errorf("%s: curl sends a request for each of the values in [ ] or { }: write one URL, or add "+
-			"--globoff", shown(address))
+			"--globoff", displayText(address))
 	}
 	return escaped.ReplaceAllString(globOne.ReplaceAllString(address, "$1$2"), "$1"), nil
 }

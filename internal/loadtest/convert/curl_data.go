@@ -37,13 +37,13 @@ func (c *command) addData(value string, how content) error {
 	d := data{glue: how == asJSON}
 	name, isFile := strings.CutPrefix(value, "@")
 	if !isFile || how == noFile {
-		d.text = variables(value, inBody)
+		d.text = convertVariables(value, inBody)
 		c.data = append(c.data, d)
 		return nil
 	}
 	text, err := c.read(name)
 	if errors.Is(err, os.ErrNotExist) {
-		c.note("%s does not exist yet", shown(name))
+		c.note("%s does not exist yet", displayText(name))
 		if how == withoutLineEnds {
 			c.note("curl leaves out the ends of its lines, the job does not")
 		}
@@ -58,9 +58,9 @@ func (c *command) addData(value string, how content) error {
 	if how == withoutLineEnds {
 		sent = strings.NewReplacer("\r", "", "\n", "", "\x00", "").Replace(text)
 	}
-	d.text = literal(sent)
+	d.text = escapeLiteral(sent)
 	if name == "-" {
-		d.text = variables(sent, inBody)
+		d.text = convertVariables(sent, inBody)
 	} else if d.text == text || sent == text && !utf8.ValidString(text) {
 		// The file can be sent as it is. Binary content has no placeholders.
 		d.file = name
@@ -78,7 +78,7 @@ func (c *command) read(name string) (string, error) {
 		return c.stdin, nil
 	}
 	// Expand the shell variables in the name, which the parser has put between variableMark and variableEnd.
-	file, err := os.Open(marked.ReplaceAllStringFunc(name, func(variable string) string {
+	file, err := os.Open(encodedVariable.ReplaceAllStringFunc(name, func(variable string) string {
 		variable, fallback, _ := strings.Cut(strings.Trim(variable, variableMark+variableEnd), ":-")
 		return cmp.Or(os.Getenv(variable), fallback)
 	}))
@@ -99,7 +99,7 @@ func (c *command) fileName(name string) string {
 			name = relative
 		}
 	}
-	return quote(variables(name, inHeader))
+	return quote(convertVariables(name, inHeader))
 }
 
 // addEncoded adds a field of a form: "content", "=content", "name=content", "@FILE", "name@FILE".
@@ -121,7 +121,7 @@ func (c *command) addEncoded(value string, to *[]data) error {
 	}
 	text = encodeVariables(text)
 	if name != "" {
-		text = variables(name, inBody) + "=" + text
+		text = convertVariables(name, inBody) + "=" + text
 	}
 	*to = append(*to, data{text: text})
 	return nil
@@ -130,7 +130,7 @@ func (c *command) addEncoded(value string, to *[]data) error {
 // addQuery adds to the query: "+text" as it is, everything else like a field of a form.
 func (c *command) addQuery(value string) error {
 	if text, isPlain := strings.CutPrefix(value, "+"); isPlain {
-		c.query = append(c.query, variables(text, inURL))
+		c.query = append(c.query, convertVariables(text, inURL))
 		return nil
 	}
 	var encoded []data
@@ -146,7 +146,7 @@ func (c *command) setContent() error {
 	if c.flags["get"] {
 		for _, d := range c.data {
 			if d.missing {
-				return fmt.Errorf("%s does not exist, and its content is part of the URL", shown(d.file))
+				return fmt.Errorf("%s does not exist, and its content is part of the URL", displayText(d.file))
 			}
 			c.query = append(c.query, d.text)
 		}
@@ -198,7 +198,7 @@ func (c *command) defaultMethod(method string) {
 func (c *command) setUpload() error {
 	c.defaultMethod("PUT")
 	if strings.HasSuffix(c.url, "/") && !strings.Contains(c.url, "?") {
-		c.url += literal(url.PathEscape(filepath.Base(c.upload)))
+		c.url += escapeLiteral(url.PathEscape(filepath.Base(c.upload)))
 	}
 	if err := c.addData("@"+c.upload, asItIs); err != nil {
 		return err
@@ -218,7 +218,7 @@ func (c *command) setData(all []data) error {
 	var body strings.Builder
 	for _, d := range all {
 		if d.missing {
-			return fmt.Errorf("%s does not exist, and is only a part of the body", shown(d.file))
+			return fmt.Errorf("%s does not exist, and is only a part of the body", displayText(d.file))
 		}
 		if body.Len() > 0 && !d.glue {
 			body.WriteByte('&')

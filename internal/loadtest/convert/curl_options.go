@@ -12,7 +12,7 @@ type option struct {
 	name       string
 	needsValue bool
 	convert    func(c *command, value string) error // nil if the option is ignored
-	noted      bool                                 // a comment in the job file says that the option is ignored
+	needsNote  bool                                 // a comment in the job file says that the option is ignored
 }
 
 // given is an option that a curl command has, with its value.
@@ -102,7 +102,7 @@ var options, shorts = func() (byName map[string]*option, byLetter map[byte]*opti
 		add(written, option{})
 	}
 	for _, written := range strings.Fields(notedOptions) {
-		add(written, option{noted: true})
+		add(written, option{needsNote: true})
 	}
 	for written, reason := range refusedOptions {
 		add(written, option{convert: func(*command, string) error { return errors.New(reason) }})
@@ -127,7 +127,7 @@ func findOption(name string) (*option, error) {
 	slices.Sort(alike)
 	switch len(alike) {
 	case 0:
-		return nil, fmt.Errorf("--%s: curl has no such option", shown(name))
+		return nil, fmt.Errorf("--%s: curl has no such option", displayText(name))
 	case 1:
 		return options[alike[0]], nil
 	}
@@ -176,7 +176,7 @@ func (a *arguments) add(o *option, value string) { a.given = append(a.given, giv
 // takeValue adds an option whose value is the next word.
 func (a *arguments) takeValue(o *option, written string) error {
 	if len(a.rest) == 0 {
-		return fmt.Errorf("the curl command ends after %s, which needs a value", shown(written))
+		return fmt.Errorf("the curl command ends after %s, which needs a value", displayText(written))
 	}
 	a.add(o, a.rest[0])
 	a.rest = a.rest[1:]
@@ -212,7 +212,7 @@ func (a *arguments) long(word string) error {
 func (a *arguments) shorts(word string) error {
 	for i := 1; i < len(word) || i == 1; i++ {
 		if i == len(word) || shorts[word[i]] == nil {
-			return fmt.Errorf("%s: curl has no such option", shown(word))
+			return fmt.Errorf("%s: curl has no such option", displayText(word))
 		}
 		o, rest := shorts[word[i]], word[i+1:]
 		switch {

@@ -28,13 +28,13 @@ type File struct {
 type job struct {
 	name, target, rate string
 	notes              []string
-	shared             bool              // the requests are workflows that share the rate
-	common             []load.Header     // the headers that all steps share
+	sharesRate         bool              // the requests are workflows that share the rate
+	commonHeaders      []load.Header     // the headers that all steps share
 	requests           []request         // the steps of one user, unless they share the rate
 	leftOut            int               // requests at the end for which the job has no room
 	firstLeftOut       string            // the name of the first of these requests
 	variables          redact.Variables  // for the credentials of the source
-	known              []redact.Variable // values that the source names as secrets
+	knownSecrets       []redact.Variable // values that the source names as secrets
 	hasExamples        bool              // The values are examples from an API description, not from recorded requests.
 }
 
@@ -44,8 +44,8 @@ func (j *job) leaveOut(name string) {
 	j.firstLeftOut = cmp.Or(j.firstLeftOut, name)
 }
 
-// atMost keeps the first count requests, and adds a note that says how many were left out.
-func (j *job) atMost(count int) {
+// limitRequests keeps the first count requests, and adds a note that says how many were left out.
+func (j *job) limitRequests(count int) {
 	if more := len(j.requests) - count; more > 0 {
 		j.leftOut, j.firstLeftOut, j.requests = j.leftOut+more, j.requests[count].name, j.requests[:count]
 	}
@@ -58,7 +58,7 @@ func (j *job) atMost(count int) {
 // file returns the job file. With a target, all requests go there.
 func (j *job) file(target string) (*File, error) {
 	if target != "" {
-		if err := j.sendTo(target); err != nil {
+		if err := j.setTarget(target); err != nil {
 			return nil, err
 		}
 	}
@@ -90,11 +90,11 @@ func (j *job) text() []byte {
 	load := func(indent string) {
 		fmt.Fprintf(&out, "%srate: %s # adapt it, or write users: 20\n%[1]sduration: 30s\n", indent, j.rate)
 	}
-	if j.shared {
+	if j.sharesRate {
 		load("")
 	}
 	out.WriteString("workflows:\n")
-	if !j.shared {
+	if !j.sharesRate {
 		steps := len(j.requests) > 1
 		name := j.requests[0].name
 		if steps {
@@ -106,15 +106,15 @@ func (j *job) text() []byte {
 			j.requests[0].write(&out, "    ")
 			return []byte(out.String())
 		}
-		if len(j.common) > 0 {
+		if len(j.commonHeaders) > 0 {
 			out.WriteString("    http:\n")
-			writeHeaders(&out, "      ", j.common)
+			writeHeaders(&out, "      ", j.commonHeaders)
 		}
 		out.WriteString("    steps:\n")
 	}
 	for i := range j.requests {
 		r, indent := &j.requests[i], "      "
-		if j.shared {
+		if j.sharesRate {
 			indent = "    "
 		} else {
 			out.WriteString("    ")
@@ -126,7 +126,7 @@ func (j *job) text() []byte {
 		if r.data != "" {
 			fmt.Fprintf(&out, "%sdata: {file: %s}\n", indent, quote(r.data))
 		}
-		if !j.shared {
+		if !j.sharesRate {
 			indent += "  "
 		}
 		r.write(&out, indent)
@@ -233,5 +233,5 @@ func unicodeEscape(character string) string {
 	return fmt.Sprintf(`\u%04x`, r)
 }
 
-// literal escapes text that would otherwise be a placeholder in a request.
-func literal(text string) string { return strings.ReplaceAll(text, "${", "${!") }
+// escapeLiteral escapes text that would otherwise be a placeholder in a request.
+func escapeLiteral(text string) string { return strings.ReplaceAll(text, "${", "${!") }

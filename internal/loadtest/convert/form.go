@@ -72,10 +72,10 @@ type partContent struct {
 func (c *command) addTextPart(value string) error {
 	name, text, found := strings.Cut(value, "=")
 	if !found || name == "" {
-		return fmt.Errorf("%q: must be a name and a text", shown(value))
+		return fmt.Errorf("%q: must be a name and a text", displayText(value))
 	}
 	// With inHeader, the values of variables are inserted as they are, without escaping.
-	c.parts = append(c.parts, part{name, quote(variables(text, inHeader))})
+	c.parts = append(c.parts, part{name, quote(convertVariables(text, inHeader))})
 	return nil
 }
 
@@ -84,7 +84,7 @@ func (c *command) addPart(value string) error {
 	name, rest, found := strings.Cut(value, "=")
 	switch {
 	case !found || name == "":
-		return fmt.Errorf("%q: must be a name and a text, or a name and @FILE", shown(value))
+		return fmt.Errorf("%q: must be a name and a text, or a name and @FILE", displayText(value))
 	case strings.HasPrefix(rest, "("):
 		return errors.New("a form inside of a form cannot be taken over")
 	case rest == "" || rest[0] != '@' && rest[0] != '<':
@@ -92,7 +92,7 @@ func (c *command) addPart(value string) error {
 		if text.kind == "" && !text.hasKind && text.hasFileName {
 			text.kind = fileTypes[strings.ToLower(filepath.Ext(text.fileName))]
 		}
-		c.parts = append(c.parts, part{name, text.written("text", quote(variables(text.data, inHeader)))})
+		c.parts = append(c.parts, part{name, text.written("text", quote(convertVariables(text.data, inHeader)))})
 		return nil
 	case rest[0] == '<':
 		file, _ := c.readPart(rest[1:], "")
@@ -116,7 +116,7 @@ func (c *command) addPart(value string) error {
 			return err
 		}
 		if n == 1 {
-			c.note("curl sends the files of %s as a part with parts, the job as parts of one name", shown(name))
+			c.note("curl sends the files of %s as a part with parts, the job as parts of one name", displayText(name))
 		}
 	}
 	return nil
@@ -131,12 +131,12 @@ func (c *command) addFile(name string, file partContent) error {
 	case isInput && err != nil:
 		return err
 	case isInput:
-		text = variables(text, inHeader)
+		text = convertVariables(text, inHeader)
 	case !isTemplate:
 		c.parts = append(c.parts, part{name, file.written("file", c.fileName(file.data))})
 		return nil
 	default:
-		text = literal(text)
+		text = escapeLiteral(text)
 	}
 	if !file.hasFileName {
 		file.hasFileName, file.fileName = true, filepath.Base(file.data)
@@ -152,10 +152,10 @@ func (p partContent) written(key, content string) string {
 	}
 	text := "{" + key + ": " + content
 	if p.hasFileName {
-		text += ", name: " + quote(variables(p.fileName, inHeader))
+		text += ", name: " + quote(convertVariables(p.fileName, inHeader))
 	}
 	if p.hasKind || p.kind != "" {
-		text += ", type: " + quote(variables(p.kind, inHeader))
+		text += ", type: " + quote(convertVariables(p.kind, inHeader))
 	}
 	return text + "}"
 }
@@ -186,7 +186,7 @@ func (c *command) readPart(text, end string) (p partContent, rest string) {
 			if p.hasKind && name != "headers" && name != "encoder" {
 				p.kind += "; " + option // a parameter, such as charset=utf-8
 			} else if option != "" {
-				c.note("not taken over: %s of a part", shown(option))
+				c.note("not taken over: %s of a part", displayText(option))
 			}
 		}
 	}

@@ -55,9 +55,9 @@ type entry struct {
 		ViaServiceWorker bool `json:"_fetchedViaServiceWorker"`
 	}
 
-	followed bool     // The response is from the next entry, to which this entry was redirected.
-	missing  string   // the part of the request that is not recorded
-	notes    []string // comments for the entry's step
+	redirectFollowed bool     // The response is from the next entry, to which this entry was redirected.
+	missing          string   // the part of the request that is not recorded
+	notes            []string // comments for the entry's step
 }
 
 type recordedHeader struct{ Name, Value string }
@@ -133,12 +133,12 @@ func HAR(data []byte, options HAROptions) (*File, error) {
 		}
 		j.notes, chosen = append(j.notes, note+"."), chosen[:load.MaxSteps]
 	}
-	return j.ofEntries(chosen, options, false)
+	return j.convertEntries(chosen, options, false)
 }
 
-// ofEntries returns the job file in which the entries are the steps of one user. complete says that the recording has
-// every response, as a recording by windtunnel does; a browser's HAR file may lack some.
-func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*File, error) {
+// convertEntries returns the job file in which the entries are the steps of one user. complete says that the recording
+// has every response, as a recording by windtunnel does; a browser's HAR file may lack some.
+func (j *job) convertEntries(entries []entry, options HAROptions, complete bool) (*File, error) {
 	entries = followRedirects(entries)
 	w := stepWriter{complete: complete, names: names{}, responses: newResponses(), jar: map[string]string{}}
 	for i := range entries {
@@ -151,7 +151,7 @@ func (j *job) ofEntries(entries []entry, options HAROptions, complete bool) (*Fi
 		pause := entries[i+1].Started.Sub(entries[i].responded()).Round(100 * time.Millisecond)
 		j.requests[i].pause = min(max(pause, 0), load.MaxPause)
 	}
-	j.notes = append(j.notes, w.responses.provide(j.requests))
+	j.notes = append(j.notes, w.responses.provideValues(j.requests))
 	j.removeSecrets() // before j.share moves common headers, because basic authentication is a setting of its step
 	j.share(!complete)
 	return j.file(options.Target)
@@ -167,7 +167,7 @@ func followRedirects(entries []entry) (joined []entry) {
 			next := &entries[i]
 			isNoCookie := func(h recordedHeader) bool { return !strings.EqualFold(h.Name, "Set-Cookie") }
 			cookies := slices.DeleteFunc(slices.Clone(e.Response.Headers), isNoCookie)
-			e.Response, e.followed = next.Response, true
+			e.Response, e.redirectFollowed = next.Response, true
 			e.Response.Headers = slices.Concat(cookies, next.Response.Headers)
 			e.Time = float64(next.responded().Sub(e.Started.Time).Milliseconds())
 		}
@@ -306,7 +306,7 @@ func (j *job) share(firstCookies bool) {
 	for _, h := range j.requests[0].headers {
 		everywhere := !slices.ContainsFunc(j.requests, func(r request) bool { return !slices.Contains(r.headers, h) })
 		if everywhere || firstCookies && strings.EqualFold(h.Name, "Cookie") {
-			j.common = append(j.common, h)
+			j.commonHeaders = append(j.commonHeaders, h)
 		} else {
 			rest = append(rest, h)
 		}
@@ -314,6 +314,6 @@ func (j *job) share(firstCookies bool) {
 	j.requests[0].headers = rest
 	for i := range j.requests[1:] {
 		r := &j.requests[i+1]
-		r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool { return slices.Contains(j.common, h) })
+		r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool { return slices.Contains(j.commonHeaders, h) })
 	}
 }

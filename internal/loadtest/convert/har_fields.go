@@ -196,7 +196,7 @@ func (f field) mayIdentify() bool {
 // entityOf returns a key for the kind of thing that a field identifies. The singular of a name is ambiguous ("movies"
 // is "movie", but "copies" is "copy"), so endings such as "ie" and "y" give the same key.
 func entityOf(name, parent string) string {
-	key := thingOf(name, parent)
+	key := singularEntity(name, parent)
 	for _, ending := range [][2]string{
 		{"ie", "y"}, {"he", "h"}, {"oe", "o"}, {"ve", "f"}, {"fe", "f"}, {"ze", "z"}, {"zz", "z"}, {"se", "s"},
 	} {
@@ -214,9 +214,9 @@ var plurals = [][2]string{
 	{"status", "status"},
 }
 
-// thingOf returns what the value of a field would identify, in the singular: "feed" for feed_id, for the id of feeds,
-// and for what follows /feeds/.
-func thingOf(name, parent string) string {
+// singularEntity returns what the value of a field would identify, in the singular: "feed" for feed_id, for the id of
+// feeds, and for what follows /feeds/.
+func singularEntity(name, parent string) string {
 	words := redact.Words(name)
 	if isIDName(name) {
 		words = words[:len(words)-1]

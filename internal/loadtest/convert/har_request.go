@@ -40,7 +40,7 @@ func (w *stepWriter) add(e *entry) error {
 	}
 	r := &request{origin: origin, method: cmp.Or(strings.ToUpper(e.Request.Method), "GET")}
 	w.current = r
-	w.substitutions = w.responses.repeated()
+	w.substitutions = w.responses.allSubstitutions()
 	slices.SortStableFunc(w.substitutions, func(a, b substitution) int { return len(b.value) - len(a.value) })
 
 	path, query, hasQuery := strings.Cut(address, "?")
@@ -49,7 +49,7 @@ func (w *stepWriter) add(e *entry) error {
 	if w.complete {
 		title = strings.ToLower(r.method) + strings.Join(append([]string{title}, urlroute.Selectors(address)...), "/")
 	}
-	r.name = w.names.of(title)
+	r.name = w.names.uniqueFor(title)
 	if hasQuery {
 		r.url += "?" + w.fill(query, pairFields(query, "&", 0, resourceOf(path), url.QueryUnescape))
 	}
@@ -59,7 +59,7 @@ func (w *stepWriter) add(e *entry) error {
 		}
 	}
 	w.addBody(e, resourceOf(path))
-	if e.followed {
+	if e.redirectFollowed {
 		r.set("redirects", "1")
 	}
 	r.status = e.expectedStatus()
@@ -108,7 +108,7 @@ func (w *stepWriter) addReferer(header, value string) {
 	notes := w.current.notes
 	origin, address := cutOrigin(value)
 	if origin+address == value {
-		value = literal(origin) + w.fill(address, urlFields(address))
+		value = escapeLiteral(origin) + w.fill(address, urlFields(address))
 	} else {
 		value = w.substitute(value)
 	}
@@ -245,7 +245,7 @@ func substituteAll(text string, all []substitution) string {
 			}
 		}
 	}
-	return literal(text)
+	return escapeLiteral(text)
 }
 
 // splitAtWord splits a text at each occurrence of word as a whole word.

@@ -38,7 +38,7 @@ func recordingOf(t *testing.T, lines ...string) *File {
 	for _, line := range lines {
 		entries = append(entries, entryOf(line))
 	}
-	file, err := (&job{rate: "1/s"}).ofEntries(entries, HAROptions{}, true)
+	file, err := (&job{rate: "1/s"}).convertEntries(entries, HAROptions{}, true)
 	require.NoError(t, err)
 	parse(t, file)
 	return file

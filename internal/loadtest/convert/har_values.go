@@ -13,9 +13,9 @@ import (
 
 // responseValue is a value in a recorded response, such as a token, that later requests may repeat.
 type responseValue struct {
-	offer        // the field with the value, and its place in the response
-	step  int    // the index of the step that got the response
-	used  string // the name of the placeholder; empty until a request uses the value
+	offer                  // the field with the value, and its place in the response
+	step            int    // the index of the step that got the response
+	placeholderName string // the name of the placeholder; empty until a request uses the value
 }
 
 // reference is an ID with the kind of thing that it identifies: a user, an order and a product may all have the ID 1.
@@ -85,28 +85,28 @@ func (rs *responses) resembling(f field) *responseValue {
 // placeholder returns the ${name} that stands for a value, or false if its step already provides the maximum number of
 // values.
 func (rs *responses) placeholder(v *responseValue) (string, bool) {
-	if v.used == "" {
+	if v.placeholderName == "" {
 		if rs.provided[v.step] == load.MaxProvides {
 			return "", false
 		}
 		base := v.name
-		if entity := thingOf(v.name, v.parent); isIDName(v.name) && len(redact.Words(v.name)) == 1 && entity != "" {
+		if entity := singularEntity(v.name, v.parent); isIDName(v.name) && len(redact.Words(v.name)) == 1 && entity != "" {
 			base = entity + "_" + strings.TrimPrefix(v.name, "_")
 		}
 		base = cmp.Or(valueName(base), "value")
 		base = base[:min(len(base), maxNameLength)]
-		v.used = base
-		for n := 2; rs.names[v.used]; n++ {
-			v.used = fmt.Sprintf("%s-%d", base, n)
+		v.placeholderName = base
+		for n := 2; rs.names[v.placeholderName]; n++ {
+			v.placeholderName = fmt.Sprintf("%s-%d", base, n)
 		}
-		rs.names[v.used] = true
+		rs.names[v.placeholderName] = true
 		rs.provided[v.step]++
 	}
-	return "${" + v.used + "}", true
+	return "${" + v.placeholderName + "}", true
 }
 
-// repeated returns a substitution for each distinctive value, which is replaced wherever it occurs.
-func (rs *responses) repeated() (all []substitution) {
+// allSubstitutions returns a substitution for each distinctive value, which is replaced wherever it occurs.
+func (rs *responses) allSubstitutions() (all []substitution) {
 	for _, v := range rs.given {
 		if rs.distinct[v.value] == v {
 			all = append(all, substitution{v.value, func() (string, bool) { return rs.placeholder(v) }})
@@ -132,9 +132,10 @@ func (rs *responses) read(step int, e *entry) {
 }
 
 var (
-	// isOwnValue matches values that are unlikely to be IDs or tokens: a date, a URL, a mail address, or several words.
-	isOwnValue = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([T ].*)?$|^https?://|@|\s`)
-	digit      = regexp.MustCompile(`[0-9]`)
+	// nonTokenPattern matches values that are unlikely to be IDs or tokens: a date, a URL, a mail address, or several
+	// words.
+	nonTokenPattern = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([T ].*)?$|^https?://|@|\s`)
+	digit           = regexp.MustCompile(`[0-9]`)
 )
 
 // add keeps a value of a response if it is distinctive enough that a later request with the same value has probably
@@ -152,7 +153,7 @@ func (rs *responses) add(v *responseValue, isNew bool) {
 	earlier, isKnown := rs.ids[id]
 	isNew = isNew && (earlier == nil || earlier.step != v.step)
 	switch {
-	case isLong && !isOwnValue.MatchString(v.value) && !strings.Contains(rs.sent.String(), v.value):
+	case isLong && !nonTokenPattern.MatchString(v.value) && !strings.Contains(rs.sent.String(), v.value):
 		rs.distinct[v.value] = v
 	case isIDName(v.name) && id.entity != "" && v.value != "0" && (!isKnown || isNew) &&
 		(isNumber || !strings.Contains(rs.sent.String(), v.value)):
@@ -167,12 +168,12 @@ func (rs *responses) add(v *responseValue, isNew bool) {
 
 func isNoDigit(r rune) bool { return r < '0' || r > '9' }
 
-// provide makes steps provide the values that later steps use. It returns what to tell the user.
-func (rs *responses) provide(steps []request) string {
+// provideValues makes steps provide the values that later steps use. It returns what to tell the user.
+func (rs *responses) provideValues(steps []request) string {
 	count := 0
 	for _, v := range rs.given {
-		if v.used != "" {
-			steps[v.step].provides = append(steps[v.step].provides, setting{v.used, "{" + v.place() + "}"})
+		if v.placeholderName != "" {
+			steps[v.step].provides = append(steps[v.step].provides, setting{v.placeholderName, "{" + v.place() + "}"})
 			count++
 		}
 	}

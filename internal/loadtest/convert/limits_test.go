@@ -43,7 +43,7 @@ func TestSchemasExpandWithinLimits(t *testing.T) {
 		{only("{minProperties: 1000000000}"), cut},
 		{only("{$ref: '#/components/schemas/S0'}"), ""},
 	} {
-		file, err := describe("3.0.3", jsonBody("{$ref: '#/components/schemas/S0'}"), c.components)
+		file, err := convertOperation("3.0.3", jsonBody("{$ref: '#/components/schemas/S0'}"), c.components)
 		require.NoError(t, err)
 		require.Less(t, len(file.Text), 8<<10)
 		requireNote(t, file, c.note)
@@ -64,7 +64,7 @@ func TestABodyBeyondTheLimitsDoesNotAffectOtherOperations(t *testing.T) {
 		"a.yaml")
 	require.NoError(t, err)
 	convert := func() string {
-		j := &job{shared: true}
+		j := &job{sharesRate: true}
 		a.addOperations(j)
 		require.NoError(t, a.files.err)
 		require.Len(t, j.requests, 2)
@@ -104,7 +104,7 @@ func TestNoRequestBypassesTheTarget(t *testing.T) {
 		"curl variable": func() (*File, error) { return Curl(`curl "${URL:-http://a.example/v1}/x"`, "", target) },
 		"curl URL":      func() (*File, error) { return Curl(`curl -G -d a=1 "$URL"`, "", target) },
 		"HAR": func() (*File, error) {
-			text := strings.Replace(recorded, "http://127.0.0.1:8080/login", "https://127.0.0.1:8080/login", 1)
+			text := strings.Replace(harRecording, "http://127.0.0.1:8080/login", "https://127.0.0.1:8080/login", 1)
 			return HAR([]byte(text), HAROptions{Target: target})
 		},
 		"vegeta": func() (*File, error) {
@@ -121,7 +121,7 @@ func TestNoRequestBypassesTheTarget(t *testing.T) {
 	} {
 		file, err := convert()
 		require.NoError(t, err, name)
-		for _, r := range sent(t, file, 0) {
+		for _, r := range requestsOf(t, file, 0) {
 			require.Equal(t, target, r.URL.Scheme+"://"+r.URL.Host, name)
 		}
 		require.Contains(t, comments(file), "All requests go to the target, instead of", name)

@@ -16,8 +16,8 @@ const maxNameLength = 48
 // names derives unique names for steps and workflows from their URL paths.
 type names map[string]bool
 
-// of returns a name for a URL path that is not yet in n, and adds it to n.
-func (n names) of(path string) string {
+// uniqueFor returns a name for a URL path that is not yet in n, and adds it to n.
+func (n names) uniqueFor(path string) string {
 	path, _, _ = strings.Cut(redact.New().Hide(path), "?")
 	base := strings.Trim(notInName.ReplaceAllString(path, "-"), "-")
 	if base == "" {
@@ -35,7 +35,7 @@ func (n names) of(path string) string {
 // setName derives the name of a request from a title. If the name loses part of the title, the job file gets a comment
 // with the whole title.
 func (r *request) setName(known names, title string) {
-	r.name = known.of(title)
+	r.name = known.uniqueFor(title)
 	if len(title) > maxNameLength || strings.ContainsFunc(title, func(c rune) bool { return c > '~' || c == '?' }) {
 		r.note("full name: %s", title)
 	}

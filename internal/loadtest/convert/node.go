@@ -117,8 +117,8 @@ func (n *node) joined(separator string) string {
 	return strings.Join(parts, separator)
 }
 
-// take marks a node as read with all that it contains: the caller converts it as a whole, or names it in a comment.
-func (n *node) take() *node {
+// markRead marks a node as read with all that it contains: the caller converts it as a whole, or names it in a comment.
+func (n *node) markRead() *node {
 	if n != nil {
 		n.read, n.opened = true, false
 	}

@@ -23,7 +23,7 @@ func OpenAPI(data []byte, path, target string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &job{rate: "10/s", shared: true, hasExamples: true}
+	j := &job{rate: "10/s", sharesRate: true, hasExamples: true}
 	title := a.root.field("info").field("title").text()
 	j.notes = []string{
 		"Made of the OpenAPI description of " + cmp.Or(title, "an API") + ".",
@@ -34,7 +34,7 @@ func OpenAPI(data []byte, path, target string) (*File, error) {
 	if title == "" || len(title) > jobspec.MaxName {
 		j.name = nameOf(cmp.Or(target, defaultTarget))
 	}
-	j.name = literal(j.name)
+	j.name = escapeLiteral(j.name)
 	a.server = a.mainServer()
 	if _, own, err := split(target); err == nil && strings.Trim(own, "/") != "" && a.server.path != "" {
 		j.notes = append(j.notes, "The path of the target replaces that of the server, "+a.server.path+".")
@@ -47,11 +47,11 @@ func OpenAPI(data []byte, path, target string) (*File, error) {
 	if len(j.requests) == 0 {
 		return nil, errors.New("the description has no operation")
 	}
-	j.atMost(jobspec.MaxWorkflows)
+	j.limitRequests(jobspec.MaxWorkflows)
 	if len(a.secretUses) > 0 {
 		j.notes = append(j.notes, "Set these environment variables: "+strings.Join(a.secretUses, ", ")+".")
 	}
-	j.noteUnread(a.harmless, a.files.roots...)
+	j.noteUnread(a.classifyUnread, a.files.roots...)
 	return j.file(cmp.Or(target, defaultTarget))
 }
 
@@ -66,7 +66,7 @@ type api struct {
 }
 
 func readOpenAPI(data []byte, path string) (*api, error) {
-	f := &files{main: path, targets: map[*node]*node{}, passed: map[*node]bool{}}
+	f := &files{main: path, targets: map[*node]*node{}, onRefPath: map[*node]bool{}}
 	root, err := f.parse(data, true)
 	if errors.Is(err, errTooLarge) {
 		return nil, err
@@ -104,8 +104,8 @@ func (a *api) addOperations(j *job) {
 			}
 			if len(j.requests) == jobspec.MaxWorkflows {
 				j.leaveOut(strings.ToUpper(method) + " " + path.key)
-				operation.take() // marks it as read, so that its fields are not reported as unconverted
-				item.peek("parameters").take()
+				operation.markRead() // marks it as read, so that its fields are not reported as unconverted
+				item.peek("parameters").markRead()
 				continue
 			}
 			operation = a.files.resolve(operation) // the specification has no reference here, but tools allow one
@@ -123,7 +123,7 @@ func (a *api) convert(r *request, path string, item, operation *node) {
 	if own := cmp.Or(firstItem(operation.field("servers")), firstItem(item.field("servers"))); own != nil {
 		at = serverOf(own)
 	}
-	m := &message{request: r, path: literal("/" + strings.TrimPrefix(path, "/"))}
+	m := &message{request: r, path: escapeLiteral("/" + strings.TrimPrefix(path, "/"))}
 	a.authorize(m, operation)
 	var optional []string
 	var inBody []*node
@@ -134,7 +134,7 @@ func (a *api) convert(r *request, path string, item, operation *node) {
 		case in == "path" || p.peekText("required") == "true":
 			a.addParameter(m, p)
 		default:
-			optional = append(optional, p.take().peekText("name"))
+			optional = append(optional, p.markRead().peekText("name"))
 		}
 	}
 	r.noteList("optional parameters left out", optional)
@@ -144,7 +144,7 @@ func (a *api) convert(r *request, path string, item, operation *node) {
 		a.addBody(r, a.files.resolve(operation.field("requestBody")))
 	}
 	m.finish(at)
-	r.noteUnread(operation, a.harmless)
+	r.noteUnread(operation, a.classifyUnread)
 }
 
 // firstItem returns the first item of a list of alternatives, or nil.
@@ -169,11 +169,11 @@ func (a *api) mainServer() server {
 	return s
 }
 
-// inBraces matches a variable of a server, or a parameter in a path.
-var inBraces = regexp.MustCompile(`\{[^{}/]*\}`)
+// bracedVariable matches a variable of a server, or a parameter in a path.
+var bracedVariable = regexp.MustCompile(`\{[^{}/]*\}`)
 
 func serverOf(n *node) server {
-	address := inBraces.ReplaceAllStringFunc(n.field("url").text(), func(found string) string {
+	address := bracedVariable.ReplaceAllStringFunc(n.field("url").text(), func(found string) string {
 		if value := n.field("variables").field(strings.Trim(found, "{}")).field("default"); value != nil {
 			return value.text()
 		}
@@ -201,9 +201,9 @@ var openAPIAnnotations = []string{
 	"bearerFormat", "flows", "flow", "scopes", "authorizationUrl", "tokenUrl", "openIdConnectUrl",
 }
 
-// harmless returns a label, such as "alternative servers", for an unconverted OpenAPI field that cannot change any
-// request. It returns "" for any other field. It has the type classifier.
-func (a *api) harmless(n *node) string {
+// classifyUnread returns a label, such as "alternative servers", for an unconverted OpenAPI field that cannot change
+// any request. It returns "" for any other field. It has the type classifier.
+func (a *api) classifyUnread(n *node) string {
 	parent := n.parent
 	sections := []string{"components", "definitions", "parameters", "securityDefinitions"}
 	for at, depth := n, 0; at.parent != nil && depth <= 2; at, depth = at.parent, depth+1 {
@@ -212,7 +212,7 @@ func (a *api) harmless(n *node) string {
 		}
 	}
 	switch {
-	case a.files.passed[parent] && parent.root() != a.root:
+	case a.files.onRefPath[parent] && parent.root() != a.root:
 		return "unused parts of other files"
 	case slices.Contains(openAPIAnnotations, n.key):
 		return n.key

@@ -12,34 +12,34 @@ const (
 	typeMultipart = "multipart/form-data"
 )
 
-// essence returns a media type without its parameters.
-func essence(mediaType string) string {
+// bareType returns a media type without its parameters.
+func bareType(mediaType string) string {
 	mediaType, _, _ = strings.Cut(mediaType, ";")
 	return strings.ToLower(strings.TrimSpace(mediaType))
 }
 
 func isJSON(mediaType string) bool {
-	t := essence(mediaType)
+	t := bareType(mediaType)
 	return strings.HasSuffix(t, "/json") || strings.HasSuffix(t, "+json") || t == "*/*" || t == "application/*"
 }
 
 // preference orders media types: JSON, then forms, then the others.
 func preference(mediaType string) int {
-	t := essence(mediaType)
+	t := bareType(mediaType)
 	return slices.Index([]bool{t == typeJSON, isJSON(t), t == typeForm, t == typeMultipart, true}, true)
 }
 
-// addBody converts a request body of OpenAPI 3, even if it is optional, and adds it to r. Here and below, node.take
+// addBody converts a request body of OpenAPI 3, even if it is optional, and adds it to r. Here and below, node.markRead
 // marks a part of the API description as handled, and request.note tells the user what was not converted.
 func (a *api) addBody(r *request, body *node) {
 	content := body.field("content").fields()
 	if len(content) == 0 {
 		return
 	}
-	body.field("required").take()
+	body.field("required").markRead()
 	media := slices.MinFunc(content, func(x, y *node) int { return preference(x.key) - preference(y.key) })
 	want := a.goalOf(media)
-	if t := essence(media.key); t != typeForm && t != typeMultipart {
+	if t := bareType(media.key); t != typeForm && t != typeMultipart {
 		a.addDocument(r, media.key, want)
 		return
 	}
@@ -51,7 +51,7 @@ func (a *api) addBody(r *request, body *node) {
 		r.note("not taken over: the body, a form whose schema is not an object")
 		return
 	}
-	f := form{isMultipart: essence(media.key) == typeMultipart}
+	f := form{isMultipart: bareType(media.key) == typeMultipart}
 	for _, field := range v.children {
 		encoding := media.field("encoding").field(field.key)
 		s := styleOf("form", encoding)
@@ -70,18 +70,18 @@ func (a *api) addDocument(r *request, mediaType string, want goal) {
 		r.note("not taken over: a body of the type %s, for which the description has no example that can be sent",
 			mediaType)
 		for _, schema := range want.schemas {
-			schema.take()
+			schema.markRead()
 		}
 	}
 	switch {
-	case len(want.schemas)+len(examples) == 0, !isJSON(mediaType) && !hasText && essence(mediaType) != "text/plain":
+	case len(want.schemas)+len(examples) == 0, !isJSON(mediaType) && !hasText && bareType(mediaType) != "text/plain":
 		leaveOut()
 		return
 	case !isJSON(mediaType) && hasText && typeNames(all)[0] != "string":
 		// The example is the serialized document, such as XML, and the schema describes what it contains.
 		r.note("not taken over: the schema of the body. Its example is sent unchecked")
 		for _, schema := range want.schemas {
-			schema.take()
+			schema.markRead()
 		}
 		want = goal{examples: slices.DeleteFunc(examples, func(n *node) bool { return n.kind != kindString })}
 	}
@@ -97,16 +97,16 @@ func (a *api) addDocument(r *request, mediaType string, want goal) {
 		leaveOut()
 		return
 	case !isJSON(mediaType):
-		r.set("body", quote(v.template(literal)))
+		r.set("body", quote(v.template(escapeLiteral)))
 	case v.isScalar():
-		r.set("body", quote(v.json(literal, false)))
+		r.set("body", quote(v.json(escapeLiteral, false)))
 	default:
-		r.set("json", v.json(literal, true))
+		r.set("json", v.json(escapeLiteral, true))
 		if mediaType == typeJSON {
 			return
 		}
 	}
-	r.addCheckedHeader("Content-Type", literal(mediaType))
+	r.addCheckedHeader("Content-Type", escapeLiteral(mediaType))
 }
 
 // addSwaggerBody adds the parameters of Swagger that are in the body: one document, or the fields of a form.
@@ -115,16 +115,16 @@ func (a *api) addSwaggerBody(r *request, operation *node, parameters []*node) {
 	for _, t := range cmp.Or(operation.field("consumes"), a.root.field("consumes")).items() {
 		types = append(types, t.scalar)
 	}
-	f := form{isMultipart: slices.ContainsFunc(types, func(t string) bool { return essence(t) == typeMultipart }) &&
-		!slices.ContainsFunc(types, func(t string) bool { return essence(t) == typeForm })}
+	f := form{isMultipart: slices.ContainsFunc(types, func(t string) bool { return bareType(t) == typeMultipart }) &&
+		!slices.ContainsFunc(types, func(t string) bool { return bareType(t) == typeForm })}
 	in := parameters[0].peekText("in")
 	for i, p := range parameters {
 		if p.peekText("in") != in || in == "body" && i > 0 {
-			r.note("not taken over: the parameter %s, because a request has only one body", p.take().peekText("name"))
+			r.note("not taken over: the parameter %s, because a request has only one body", p.markRead().peekText("name"))
 			continue
 		}
-		p.field("in").take()
-		p.field("required").take()
+		p.field("in").markRead()
+		p.field("required").markRead()
 		name := p.field("name").text()
 		if in == "body" {
 			slices.SortStableFunc(types, func(x, y string) int { return preference(x) - preference(y) })
@@ -161,7 +161,7 @@ func (f *form) add(r *request, field *value, s style, hasStyle bool, contentType
 			r.note("not taken over: the field %s, %s", field.key, problem)
 			return
 		}
-		for _, p := range s.pairs(field.key, field, literal) {
+		for _, p := range s.pairs(field.key, field, escapeLiteral) {
 			f.parts = append(f.parts, part{p.name, quote(p.value)})
 		}
 		return
@@ -173,9 +173,9 @@ func (f *form) add(r *request, field *value, s style, hasStyle bool, contentType
 		contentType = ""
 	}
 	for _, v := range values {
-		text, partType := v.template(literal), contentType
+		text, partType := v.template(escapeLiteral), contentType
 		if !v.isScalar() || isJSON(contentType) {
-			text, partType = v.json(literal, false), cmp.Or(contentType, typeJSON)
+			text, partType = v.json(escapeLiteral, false), cmp.Or(contentType, typeJSON)
 		}
 		text = quote(text)
 		if f.isMultipart && partType != "" {

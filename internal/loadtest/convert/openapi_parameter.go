@@ -28,8 +28,8 @@ func joinPairs(pairs []pair, separator string) string {
 
 // finish builds the request's URL and Cookie header from the collected parts.
 func (m *message) finish(at server) {
-	m.origin, m.url = at.origin, literal(at.path)+m.path
-	for _, found := range inBraces.FindAllStringIndex(m.url, -1) {
+	m.origin, m.url = at.origin, escapeLiteral(at.path)+m.path
+	for _, found := range bracedVariable.FindAllStringIndex(m.url, -1) {
 		if !strings.HasSuffix(m.url[:found[0]], "$") {
 			m.note("not taken over: %s in the URL, which has no value", m.url[found[0]:found[1]])
 		}
@@ -67,7 +67,7 @@ func (a *api) parameters(item, operation *node) (all []*node) {
 	return all
 }
 
-// addParameter adds the parameter p to m, or notes in the job file why it cannot. node.take marks a part of the
+// addParameter adds the parameter p to m, or notes in the job file why it cannot. node.markRead marks a part of the
 // description as handled.
 func (a *api) addParameter(m *message, p *node) {
 	in, name := p.peekText("in"), p.peekText("name")
@@ -84,13 +84,13 @@ func (a *api) addParameter(m *message, p *node) {
 		reason = "whose location is unknown"
 	}
 	if reason != "" {
-		p.take()
+		p.markRead()
 		m.note("not taken over: %s, %s", what, reason)
 		return
 	}
-	p.field("in").take()
-	p.field("name").take()
-	p.field("required").take()
+	p.field("in").markRead()
+	p.field("name").markRead()
+	p.field("required").markRead()
 	v, s := a.parameterValue(m.request, what, p)
 	if v == nil {
 		return
@@ -105,7 +105,7 @@ func (a *api) addParameter(m *message, p *node) {
 	case "query":
 		m.query = append(m.query, s.pairs(name, v, escapeURL)...)
 	case "header":
-		m.addCheckedHeader(name, s.expand(name, v, literal))
+		m.addCheckedHeader(name, s.expand(name, v, escapeLiteral))
 	case "cookie":
 		m.cookies = append(m.cookies, s.pairs(name, v, escapeCookie)...)
 	}
@@ -258,5 +258,5 @@ func escapeCookie(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`",;\`, r) }) {
 		return escapeURL(text)
 	}
-	return literal(text)
+	return escapeLiteral(text)
 }

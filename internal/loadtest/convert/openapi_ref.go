@@ -14,11 +14,11 @@ import (
 // that a request needs.
 type files struct {
 	parser
-	main    string          // path of the first file
-	roots   []*node         // in the order in which they were read
-	targets map[*node]*node // the target of each $ref field that was followed
-	passed  map[*node]bool  // nodes on the path to a reference's target, such as a file with many schemas
-	err     error           // the first error; the conversion continues as if the reference were missing
+	main      string          // path of the first file
+	roots     []*node         // in the order in which they were read
+	targets   map[*node]*node // the target of each $ref field that was followed
+	onRefPath map[*node]bool  // nodes on the path to a reference's target, such as a file with many schemas
+	err       error           // the first error; the conversion continues as if the reference were missing
 }
 
 func (f *files) fail(err error) {
@@ -80,7 +80,7 @@ func (f *files) find(ref *node) (*node, error) {
 		// The job file lists the nodes that were never read. peek has not marked parent as read; open does.
 		if !parent.read {
 			parent.open(parent.kind)
-			f.passed[parent] = true
+			f.onRefPath[parent] = true
 		}
 	}
 	return n, nil

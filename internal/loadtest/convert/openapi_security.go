@@ -15,10 +15,10 @@ func (a *api) authorize(m *message, operation *node) {
 		if !a.isSwagger {
 			schemes = a.root.field("components").field("securitySchemes")
 		}
-		name := needed.take().key // take marks the list of scopes as handled: the user's token determines them
+		name := needed.markRead().key // take marks the list of scopes as handled: the user's token determines them
 		scheme := a.files.resolve(schemes.field(name))
 		if problem := a.addCredentials(m, name, scheme); problem != "" {
-			scheme.take()
+			scheme.markRead()
 			m.note("not taken over: the security scheme %s, %s", name, problem)
 		}
 	}

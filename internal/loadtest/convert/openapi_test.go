@@ -153,9 +153,9 @@ func TestADescriptionMayHaveSeveralFiles(t *testing.T) {
 	}
 }
 
-// describe converts a description whose only operation is POST /a, or POST /a/{p} if it has a parameter there. more is
-// further YAML for the top level.
-func describe(version, operation, more string) (*File, error) {
+// convertOperation converts a description whose only operation is POST /a, or POST /a/{p} if it has a parameter there.
+// more is further YAML for the top level.
+func convertOperation(version, operation, more string) (*File, error) {
 	key, path := "openapi", "/a"
 	if version == "2.0" {
 		key = "swagger"
@@ -187,7 +187,7 @@ func TestParametersFollowTheirStyle(t *testing.T) {
 		"in: cookie, example: 'a;b'":                       "/a Cookie: p=a%3Bb",
 		"in: query, example: 9007199254740993":             "/a?p=9007199254740993",
 	} {
-		file, err := describe("3.0.3", "parameters: [{name: p, required: true, "+parameter+"}]", "")
+		file, err := convertOperation("3.0.3", "parameters: [{name: p, required: true, "+parameter+"}]", "")
 		require.NoError(t, err)
 		require.Equal(t, "POST "+want, lastSent(t, file))
 		requireNote(t, file, "")
@@ -237,7 +237,7 @@ func TestOperationsAreConvertedOrNamedInAComment(t *testing.T) {
 		{"3.0.3", bodyOf("text/xml", "{example: <a/>}"), "", "POST /a Content-Type: text/xml <a/>", ""},
 		{"3.0.3", bodyOf(typeMultipart, "{properties: {photo: {format: binary}}}"), "", "POST /a", "the file photo"},
 	} {
-		file, err := describe(c.version, c.operation, c.more)
+		file, err := convertOperation(c.version, c.operation, c.more)
 		require.NoError(t, err, c.operation)
 		require.Equal(t, c.want, lastSent(t, file), c.operation)
 		requireNote(t, file, c.note)
@@ -245,7 +245,7 @@ func TestOperationsAreConvertedOrNamedInAComment(t *testing.T) {
 }
 
 func TestADanglingReferenceIsLocated(t *testing.T) {
-	_, err := describe("3.0.3", jsonBody("{$ref: '#/components/schemas/Gone'}"), "components: {schemas: {}}")
+	_, err := convertOperation("3.0.3", jsonBody("{$ref: '#/components/schemas/Gone'}"), "components: {schemas: {}}")
 	require.EqualError(t, err, `paths./a.post.requestBody.content.application/json.schema.$ref: `+
 		`"#/components/schemas/Gone": there is no Gone`)
 }

@@ -180,7 +180,7 @@ func TestRequestsValidateAgainstTheirDescription(t *testing.T) {
 		require.NoError(t, err)
 		item := doc.Paths.Value(path)
 		for iteration := range uint64(3) {
-			r := sent(t, file, iteration)[0]
+			r := requestsOf(t, file, iteration)[0]
 			err := openapi3filter.ValidateRequest(t.Context(), &openapi3filter.RequestValidationInput{
 				Request: r, PathParams: map[string]string{"p": strings.TrimPrefix(r.URL.Path, "/a/")},
 				Route:   &routers.Route{Spec: doc, Path: path, PathItem: item, Method: r.Method, Operation: item.Post},

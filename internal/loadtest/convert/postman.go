@@ -31,11 +31,11 @@ func Postman(data []byte, target string) (*File, error) {
 	p := &postman{names: names{}, scope: newScope(collection.field("variable")), hasTarget: target != ""}
 	p.job.notes = []string{"Made of a Postman collection. Postman follows redirects; for that, write redirects: 10."}
 	p.job.name = cmp.Or(collection.field("info").field("name").text(), "collection")
-	p.job.name = literal(textfmt.Shorten(p.job.name, jobspec.MaxName))
+	p.job.name = escapeLiteral(textfmt.Shorten(p.job.name, jobspec.MaxName))
 	p.addFolder(collection, inherited{})
 	for _, entry := range collection.peek("variable").items() { // A request may use a secret under a harmless name.
 		if name, value := entry.peekText("key"), entry.peekText("value"); redact.IsCredential(name, value) {
-			p.job.known = append(p.job.known, redact.Variable{Name: name, Value: value})
+			p.job.knownSecrets = append(p.job.knownSecrets, redact.Variable{Name: name, Value: value})
 		}
 	}
 	if p.scope.err != nil {
@@ -45,7 +45,7 @@ func Postman(data []byte, target string) (*File, error) {
 		return nil, errors.Join(errors.New("the Postman collection has no request that can be sent"), p.firstProblem)
 	}
 	p.finish()
-	p.job.noteUnread(postmanHarmless, root)
+	p.job.noteUnread(classifyPostmanField, root)
 	return p.job.file(target)
 }
 
@@ -70,7 +70,7 @@ func (from inherited) in(item, auth *node) inherited {
 	switch auth.peekText("type") {
 	case "":
 	case "inherit":
-		auth.field("type").take()
+		auth.field("type").markRead()
 	default:
 		from.auth = auth
 	}
@@ -84,14 +84,14 @@ func (from inherited) in(item, auth *node) inherited {
 func (p *postman) finish() {
 	j := &p.job
 	j.notes = append(j.notes, p.scope.notes()...)
-	j.shared = len(p.scope.provided) == 0
-	if j.shared {
+	j.sharesRate = len(p.scope.provided) == 0
+	if j.sharesRate {
 		j.rate = "10/s"
 		j.notes = append(j.notes, "The requests take turns: weight: 5 makes one more frequent.")
-		j.atMost(jobspec.MaxWorkflows)
+		j.limitRequests(jobspec.MaxWorkflows)
 	} else {
 		j.rate = "1/s"
-		j.atMost(load.MaxSteps)
+		j.limitRequests(load.MaxSteps)
 	}
 	if first := j.requests[0].origin; !p.hasTarget && !needsIteration(first) {
 		j.target = first
@@ -109,7 +109,7 @@ func (p *postman) addFolder(folder *node, from inherited) {
 	for _, event := range enabled(folder.field("event")) {
 		if source := scriptOf(event); strings.TrimSpace(source) != "" {
 			p.job.notes = append(p.job.notes, fmt.Sprintf("not taken over: the %s script of %s%s",
-				event.field("listen").text(), cmp.Or(folder.peekText("name"), "the collection"), whichSets(source)))
+				event.field("listen").text(), cmp.Or(folder.peekText("name"), "the collection"), whichSetsClause(source)))
 		}
 	}
 	items := folder.field("item").items()
@@ -125,13 +125,13 @@ func (p *postman) addFolder(folder *node, from inherited) {
 			continue
 		}
 		if len(p.job.requests) == load.MaxSteps {
-			p.job.leaveOut(cmp.Or(item.take().peekText("name"), item.path()))
+			p.job.leaveOut(cmp.Or(item.markRead().peekText("name"), item.path()))
 			continue
 		}
 		r, err := p.request(item, from)
 		if err != nil {
-			err = fmt.Errorf("%s: %w", cmp.Or(item.take().peekText("name"), item.path()), err)
-			item.peek("request").take()
+			err = fmt.Errorf("%s: %w", cmp.Or(item.markRead().peekText("name"), item.path()), err)
+			item.peek("request").markRead()
 			p.firstProblem = cmp.Or(p.firstProblem, err)
 			p.job.notes = append(p.job.notes, "not taken over: the request "+err.Error())
 			continue
@@ -146,7 +146,7 @@ func (p *postman) request(item *node, from inherited) (r request, err error) {
 	if source.is(kindObject) {
 		address = source.field("url")
 	}
-	if err := p.locate(&r, address); err != nil {
+	if err := p.setAddress(&r, address); err != nil {
 		return r, err
 	}
 	path, _, _ := strings.Cut(r.url, "?")
@@ -163,7 +163,7 @@ func (p *postman) request(item *node, from inherited) (r request, err error) {
 	for _, event := range enabled(item.field("event")) {
 		p.addScript(&r, event.field("listen").text(), scriptOf(event))
 	}
-	r.noteUnread(item, postmanHarmless)
+	r.noteUnread(item, classifyPostmanField)
 	return r, nil
 }
 
@@ -202,9 +202,9 @@ var postmanAnnotations = []string{
 	"_collection_link", "_postman_isSubFolder", "createdAt", "updatedAt", "lastUpdatedBy",
 }
 
-// postmanHarmless returns a label, such as "disabled entries", for an unconverted field of a collection that cannot
-// change any request. It returns "" for any other field. See classifier.
-func postmanHarmless(n *node) string {
+// classifyPostmanField returns a label, such as "disabled entries", for an unconverted field of a collection that
+// cannot change any request. It returns "" for any other field. See classifier.
+func classifyPostmanField(n *node) string {
 	switch {
 	case isDisabled(n):
 		return "disabled entries"

@@ -50,7 +50,7 @@ func (p *postman) authorize(r *request, auth *node) {
 			r.addCheckedHeader("Authorization", p.scope.fill(strings.TrimSpace(prefix+" "+token), inSecret))
 		}
 	default:
-		settings.take() // marks the settings as read, because the note below covers them
+		settings.markRead() // marks the settings as read, because the note below covers them
 		r.note("not taken over: authentication of the kind %s", kind)
 	}
 }
@@ -77,7 +77,7 @@ func (p *postman) setQuery(r *request, name, value string) {
 	others := slices.DeleteFunc(strings.Split(query, "&"), func(parameter string) bool {
 		return parameter == "" || strings.HasPrefix(parameter+"=", name+"=")
 	})
-	escape := func(text string) string { return literal(inQueryValue.Replace(text)) }
+	escape := func(text string) string { return escapeLiteral(inQueryValue.Replace(text)) }
 	value = p.scope.placeholders(p.scope.expand(value), inSecret, escape)
 	r.url = path + "?" + strings.Join(append(others, name+"="+value), "&")
 }

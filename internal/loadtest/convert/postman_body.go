@@ -22,11 +22,11 @@ func (p *postman) addBody(r *request, body *node, from inherited) {
 	mode := body.field("mode").text()
 	content := body.field(mode)
 	if content == nil || len(content.children) == 0 && content.scalar == "" {
-		body.field("options").take()
+		body.field("options").markRead()
 		return
 	}
 	if !from.alwaysSends && slices.Contains([]string{"GET", "HEAD", "COPY", "PURGE", "UNLOCK"}, r.method) {
-		body.take()
+		body.markRead()
 		r.note("the body is left out: Postman sends none with %s unless disableBodyPruning is set", r.method)
 		return
 	}
@@ -39,7 +39,7 @@ func (p *postman) addBody(r *request, body *node, from inherited) {
 		}
 	case "formdata":
 		if parts := p.parts(r, content, true); len(parts) > 0 {
-			if own := r.header("Content-Type"); own != "" && essence(own) != typeMultipart {
+			if own := r.header("Content-Type"); own != "" && bareType(own) != typeMultipart {
 				r.note("not taken over: the header Content-Type, because the form has its own")
 			}
 			r.setParts(parts)
@@ -77,7 +77,7 @@ func (p *postman) addRaw(r *request, content *node, language string) {
 			return ""
 		})
 	}
-	r.setText(p.scope.placeholders(text, inBody, literal), cmp.Or(typesByLanguage[language], "text/plain"))
+	r.setText(p.scope.placeholders(text, inBody, escapeLiteral), cmp.Or(typesByLanguage[language], "text/plain"))
 }
 
 // setText sets a body, and its type unless the request has one.
@@ -91,7 +91,7 @@ func (r *request) setText(body, mediaType string) {
 
 // inJSON returns a value of the collection in JSON, with the variables in its strings expanded.
 func (p *postman) inJSON(n *node) string {
-	v := valueOf(n.take())
+	v := valueOf(n.markRead())
 	v.walk(func(part *value) { part.key, part.text = p.scope.expand(part.key), p.scope.expand(part.text) })
 	return v.json(func(text string) string { return text }, false)
 }
@@ -109,7 +109,7 @@ func (p *postman) addGraphQL(r *request, content *node) {
 			fields = append(fields, `"`+name+`":`+text)
 		}
 	}
-	r.setText(p.scope.placeholders("{"+strings.Join(fields, ",")+"}", inBody, literal), typeJSON)
+	r.setText(p.scope.placeholders("{"+strings.Join(fields, ",")+"}", inBody, escapeLiteral), typeJSON)
 }
 
 // parts converts the fields of a form.
@@ -117,7 +117,7 @@ func (p *postman) parts(r *request, fields *node, isMultipart bool) (parts []par
 	for _, f := range enabled(fields) {
 		name := p.scope.expand(f.field("key").text())
 		if variable.MatchString(name) {
-			f.take()
+			f.markRead()
 			r.note("not taken over: the field %s, whose name has a variable without a value", name)
 			continue
 		}

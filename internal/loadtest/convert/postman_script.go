@@ -12,7 +12,7 @@ import (
 
 // scriptOf returns the JavaScript source of an event in a Postman collection, such as "prerequest" or "test".
 func scriptOf(event *node) string {
-	event.field("listen").take()
+	event.field("listen").markRead()
 	script := event.field("script")
 	if !script.is(kindObject) {
 		return script.joined("\n")
@@ -25,20 +25,20 @@ func scriptOf(event *node) string {
 func (p *postman) addScript(r *request, event, source string) {
 	if event != "test" {
 		if len(statements(source)) > 0 {
-			r.note("not taken over: the %s script%s", event, whichSets(source))
+			r.note("not taken over: the %s script%s", event, whichSetsClause(source))
 		}
 		return
 	}
 	provides, rest := readScript(source)
 	for _, provide := range provides {
-		name := p.scope.provide(provide.key)
+		name := p.scope.providedName(provide.key)
 		r.provides = slices.DeleteFunc(r.provides, func(s setting) bool { return s.key == name })
 		r.provides = append(r.provides, setting{name, "{" + provide.value + "}"})
 	}
 	if len(rest) > 0 && len(provides) > 0 {
-		r.note("not taken over: the rest of the test script%s", whichSets(strings.Join(rest, ";")))
+		r.note("not taken over: the rest of the test script%s", whichSetsClause(strings.Join(rest, ";")))
 	} else if len(rest) > 0 {
-		r.note("not taken over: the test script%s", whichSets(strings.Join(rest, ";")))
+		r.note("not taken over: the test script%s", whichSetsClause(strings.Join(rest, ";")))
 	}
 }
 
@@ -75,8 +75,8 @@ var (
 
 func unquoted(jsLiteral string) string { return jsLiteral[1 : len(jsLiteral)-1] }
 
-// whichSets names the variables that a script sets, as the end of a sentence about it.
-func whichSets(source string) string {
+// whichSetsClause names the variables that a script sets, as the end of a sentence about it.
+func whichSetsClause(source string) string {
 	var set []string
 	for _, found := range anySetter.FindAllStringSubmatch(source, -1) {
 		set = append(set, unquoted(found[1]))

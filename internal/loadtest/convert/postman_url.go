@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// locate sets the origin and the URL of a request.
-func (p *postman) locate(r *request, from *node) error {
+// setAddress sets the origin and the URL of a request.
+func (p *postman) setAddress(r *request, from *node) error {
 	address := strings.TrimSpace(p.scope.expand(addressOf(r, from)))
 	address, _, _ = strings.Cut(address, "#")
 	origin, rest := cutOrigin(address)
@@ -38,12 +38,12 @@ func (p *postman) locate(r *request, from *node) error {
 		r.origin = host // the variable has the scheme, too
 	}
 	if !p.hasTarget {
-		r.origin = p.scope.placeholders(r.origin, inOrigin, literal)
+		r.origin = p.scope.placeholders(r.origin, inOrigin, escapeLiteral)
 	}
 	path, query, hasQuery := strings.Cut(rest, "?")
-	r.url = p.scope.placeholders(p.withPathVariables(r, path, from.field("variable")), inPath, literal)
+	r.url = p.scope.placeholders(p.withPathVariables(r, path, from.field("variable")), inPath, escapeLiteral)
 	if hasQuery {
-		r.url += "?" + p.scope.placeholders(query, inQuery, literal)
+		r.url += "?" + p.scope.placeholders(query, inQuery, escapeLiteral)
 	}
 	r.url = controlCharacter.ReplaceAllStringFunc(r.url, url.QueryEscape)
 	return nil
@@ -94,7 +94,7 @@ func addressOf(r *request, from *node) string {
 	if len(query) > 0 {
 		address += "?" + strings.Join(query, "&")
 	}
-	from.field("hash").take() // a fragment is never sent
+	from.field("hash").markRead() // a fragment is never sent
 	raw, _, _ = strings.Cut(raw, "#")
 	if raw != "" && strings.TrimRight(raw, "/?") != strings.TrimRight(address, "/?") {
 		r.note("not taken over: url.raw, which differs from the parts of the URL that Postman uses")

@@ -52,7 +52,7 @@ func byKey(list *node) map[string]*node {
 
 // valueOfEntry returns the value of an entry that byKey has found, and marks its fields as read.
 func valueOfEntry(entry *node) string {
-	entry.field("key").take()
+	entry.field("key").markRead()
 	entry.field("disabled").isTrue()
 	return entry.field("value").text()
 }
@@ -96,7 +96,7 @@ func (s *scope) expand(text string) string {
 // fill converts a text from Postman's syntax to the syntax of the job file. at is the part of the request that has the
 // text.
 func (s *scope) fill(text string, at place) string {
-	return s.placeholders(s.expand(text), at, literal)
+	return s.placeholders(s.expand(text), at, escapeLiteral)
 }
 
 // placeholders converts the variables that remain in an expanded text, and escapes the text between them.
@@ -156,10 +156,10 @@ func (s *scope) placeholder(name string, at place) string {
 	return "${env." + s.required.of(name, name) + raw + "}"
 }
 
-// provide returns the job's name for a variable that a script sets.
-func (s *scope) provide(name string) string {
+// providedName returns the job's name for a variable that a script sets.
+func (s *scope) providedName(name string) string {
 	if s.provided[name] == "" {
-		s.provided[name] = s.values.of(valueName(name))
+		s.provided[name] = s.values.uniqueFor(valueName(name))
 	}
 	return s.provided[name]
 }

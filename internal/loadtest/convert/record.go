@@ -60,7 +60,7 @@ func NewRecorder(service, address string, options HAROptions, progress io.Writer
 		return nil, errors.New("--record: the URL has credentials: let the client send them")
 	}
 	if options.Target != "" {
-		if err := new(job).sendTo(options.Target); err != nil {
+		if err := new(job).setTarget(options.Target); err != nil {
 			return nil, err
 		}
 	}
@@ -101,7 +101,7 @@ func (r *Recorder) Record(ctx, stopNow context.Context) (*File, error) {
 	select {
 	case <-ctx.Done():
 	case err := <-failed:
-		r.say("the proxy has ended: %v", err) // The requests recorded so far are still written.
+		r.printf("the proxy has ended: %v", err) // The requests recorded so far are still written.
 	}
 	drain, cancel := context.WithTimeout(stopNow, maxDrainTime)
 	defer cancel()
@@ -111,7 +111,7 @@ func (r *Recorder) Record(ctx, stopNow context.Context) (*File, error) {
 	return r.file()
 }
 
-func (r *Recorder) say(format string, args ...any) {
+func (r *Recorder) printf(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.ended {
@@ -121,9 +121,9 @@ func (r *Recorder) say(format string, args ...any) {
 
 // The reasons for which requests are left out.
 const (
-	noResponse = "without a response"
-	forStatic  = "for static files"
-	forStream  = "for WebSocket connections or streams of events"
+	noResponse   = "without a response"
+	forStatic    = "for static files"
+	reasonStream = "for WebSocket connections or streams of events"
 )
 
 // beyondSteps is the reason for leaving out the requests that exceed the maximum number of steps.
@@ -202,7 +202,7 @@ func (r *Recorder) file() (*File, error) {
 	defer r.mu.Unlock()
 	r.ended = true
 	j := &job{rate: "1/s", notes: []string{"Recorded from requests to " + r.origin() + "."}}
-	for _, reason := range []string{noResponse, forStatic, forStream, beyondSteps} {
+	for _, reason := range []string{noResponse, forStatic, reasonStream, beyondSteps} {
 		if count := r.leftOut[reason]; count > 0 {
 			j.notes = append(j.notes, fmt.Sprintf("Left out: %d requests %s.", count, reason))
 		}
@@ -215,5 +215,5 @@ func (r *Recorder) file() (*File, error) {
 		r.entries[i].Response.Content.Text = content.text()
 	}
 	slices.SortStableFunc(r.entries, func(a, b entry) int { return a.Started.Compare(b.Started.Time) })
-	return j.ofEntries(r.entries, r.options, true)
+	return j.convertEntries(r.entries, r.options, true)
 }

@@ -73,7 +73,7 @@ func (p proxy) ServeHTTP(w http.ResponseWriter, in *http.Request) {
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			p.leaveOut(noResponse)
-			p.say("      no response to %s %s: %v", in.Method, e.shownPath(), err)
+			p.printf("      no response to %s %s: %v", in.Method, e.shownPath(), err)
 			http.Error(w, fmt.Sprintf("windtunnel: no response from %s: %v", p.origin(), err), http.StatusBadGateway)
 		},
 	}
@@ -169,7 +169,7 @@ func replaceOrigin(header http.Header, name, old, origin string) {
 func (p proxy) keep(e entry, response *http.Response) {
 	kind := response.Header.Get("Content-Type")
 	if response.StatusCode == http.StatusSwitchingProtocols || strings.HasPrefix(kind, "text/event-stream") {
-		p.leaveOut(forStream)
+		p.leaveOut(reasonStream)
 		return
 	}
 	e.Time = float64(time.Since(e.Started.Time).Milliseconds())

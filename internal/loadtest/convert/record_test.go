@@ -158,7 +158,7 @@ func TestUnrecordedRequestsAreForwardedAndListed(t *testing.T) {
 	_ = events.Body.Close() // The proxy has ended the stream.
 	require.Len(t, parse(t, file).Spec.Workflows[0].Target.Iteration.Steps, load.MaxSteps)
 	// Each of these texts is a reason for leaving a request out of the job file.
-	for _, note := range []string{noResponse, forStatic, forStream, beyondSteps} {
+	for _, note := range []string{noResponse, forStatic, reasonStream, beyondSteps} {
 		requireNote(t, file, "Left out: 1 requests "+note)
 	}
 	requireNote(t, file, "not taken over: the body")

@@ -73,7 +73,7 @@ func (g *generator) check(schema *node, v *value) verdict {
 	switch {
 	case schema == nil || g.checking[application{schema, v}]: // a cycle: a subtype refers to the oneOf that lists it
 		return valid
-	case !g.spend(1 + len(schema.children)):
+	case !g.spendBudget(1 + len(schema.children)):
 		return verdict{fitUnknown, schema}
 	case schema.kind == kindBool:
 		return verdict{fitIf(schema.isTrue()), schema}
@@ -101,7 +101,7 @@ func (g *generator) checkAll(schemas []*node, v *value) verdict {
 // keywords returns the keywords of a schema that restrict its values, and marks the supported ones as read.
 func (g *generator) keywords(schema *node) (keywords []*node) {
 	if ref := schema.field("$ref"); ref.is(kindString) && !g.refHasSiblings {
-		return []*node{ref.take()}
+		return []*node{ref.markRead()}
 	}
 	for _, k := range schema.fields() {
 		_, isKnownFormat := formats[k.scalar]
@@ -208,7 +208,7 @@ func hasType(schema *node, v *value) bool {
 	}
 	return slices.ContainsFunc(typesOf(schema), func(name string) bool {
 		if name == "integer" && v.kind == kindNumber {
-			number := exact(v.text)
+			number := parseExact(v.text)
 			return number != nil && number.IsInt()
 		}
 		return name == string(v.kind) || name == "file" && v.kind == kindString
@@ -224,11 +224,11 @@ func atExtremes(v *value, holds func(text string) bool) fit {
 }
 
 func checkNumber(schema, k *node, v *value) fit {
-	limit := exact(k.scalar)
+	limit := parseExact(k.scalar)
 	if limit == nil {
 		return fitAlways // k has no number: it is unrelated, or a boolean exclusiveMinimum or exclusiveMaximum
 	}
-	if exact(v.text) == nil {
+	if parseExact(v.text) == nil {
 		return fitUnknown
 	}
 	var side int
@@ -242,22 +242,22 @@ func checkNumber(schema, k *node, v *value) fit {
 		if limit.Sign() <= 0 || v.placeholder != "" && !new(big.Rat).Inv(limit).IsInt() {
 			return fitUnknown
 		}
-		return fitIf(new(big.Rat).Quo(exact(v.text), limit).IsInt())
+		return fitIf(new(big.Rat).Quo(parseExact(v.text), limit).IsInt())
 	default:
 		return fitAlways
 	}
 	return atExtremes(v, func(text string) bool {
-		order := exact(text).Cmp(limit)
+		order := parseExact(text).Cmp(limit)
 		return order == side || order == 0 && !exclusive
 	})
 }
 
 // countOf returns the value of a keyword such as minLength, or fallback if it is missing.
 func countOf(k *node, fallback int) int {
-	if !k.is(kindNumber) || exact(k.scalar) == nil {
+	if !k.is(kindNumber) || parseExact(k.scalar) == nil {
 		return fallback
 	}
-	count, _ := exact(k.scalar).Float64()
+	count, _ := parseExact(k.scalar).Float64()
 	return int(max(0, min(count, math.MaxInt32)))
 }
 
@@ -312,7 +312,7 @@ func (g *generator) checkList(schema, k *node, v *value) verdict {
 
 // differs reports whether v differs from every value in others.
 func (g *generator) differs(v *value, others []*value) fit {
-	if !g.spend(len(others)) {
+	if !g.spendBudget(len(others)) {
 		return fitUnknown
 	}
 	result := fitAlways
@@ -349,7 +349,7 @@ func (g *generator) checkObject(schema, k *node, v *value) verdict {
 			present[property.key] = true
 		}
 		for _, name := range k.children {
-			if !g.spend(1) {
+			if !g.spendBudget(1) {
 				return verdict{fitUnknown, k}
 			}
 			if !present[name.scalar] && !g.isReadOnly(schema.peek("properties").peek(name.scalar)) {

@@ -23,8 +23,8 @@ const (
 // generator makes values for schemas. It proposes candidates, examples first, and takes the first one that is valid. A
 // candidate with placeholders stands for many values, so its verdict is that it fits always, never, or perhaps.
 //
-// A node is a part of the description. node.take marks it as converted, and node.peek returns a field without marking
-// anything.
+// A node is a part of the description. node.markRead marks it as converted, and node.peek returns a field without
+// marking anything.
 type generator struct {
 	files          *files
 	refHasSiblings bool // since OpenAPI 3.1, the keywords beside a $ref apply
@@ -66,7 +66,7 @@ func (g *generator) generate(r *request, what string, want goal) *value {
 		if g.nextDepth < 0 {
 			limit = maxValueBytes
 		}
-		if v != nil && g.steps <= maxValueSteps && len(v.json(literal, true)) <= limit {
+		if v != nil && g.steps <= maxValueSteps && len(v.json(escapeLiteral, true)) <= limit {
 			r.noteValue(what, v, result)
 			return v
 		}
@@ -84,15 +84,15 @@ func (r *request) noteValue(what string, v *value, result verdict) {
 	v.walk(func(part *value) {
 		omitted = append(omitted, part.omitted...)
 		for _, example := range part.rejected {
-			rejected = append(rejected, example.take().path())
+			rejected = append(rejected, example.markRead().path())
 		}
 	})
 	r.noteList("not taken over (invalid for the schema)", rejected)
 	r.noteList("optional properties left out of "+what, omitted)
 }
 
-// spend counts work, and reports whether the attempt is still within its limit.
-func (g *generator) spend(steps int) bool {
+// spendBudget counts work, and reports whether the attempt is still within its limit.
+func (g *generator) spendBudget(steps int) bool {
 	if g.steps <= maxValueSteps {
 		g.steps += steps
 		g.totalSteps += min(steps, maxValueSteps)
@@ -105,7 +105,7 @@ const bytesPerStep = 8
 
 // copyOf converts a node of the description to a value. It returns nil if that exceeds the limit of work.
 func (g *generator) copyOf(n *node) *value {
-	if !g.spend(1) || !g.spend(n.size()/bytesPerStep) {
+	if !g.spendBudget(1) || !g.spendBudget(n.size()/bytesPerStep) {
 		return nil
 	}
 	return valueOf(n)
@@ -116,7 +116,7 @@ func (g *generator) flatten(schemas []*node) (all []*node) {
 	seen := map[*node]bool{}
 	var add func(schema *node)
 	add = func(schema *node) {
-		if !schema.is(kindObject) || seen[schema] || !g.spend(1) {
+		if !schema.is(kindObject) || seen[schema] || !g.spendBudget(1) {
 			return
 		}
 		seen[schema] = true
@@ -143,7 +143,7 @@ func (g *generator) flatten(schemas []*node) (all []*node) {
 func (g *generator) search(want goal) (best *value, result verdict) {
 	var rejected []*node
 	for v, example := range g.candidates(want) {
-		if !g.spend(1) {
+		if !g.spendBudget(1) {
 			break
 		}
 		checked := g.checkAll(want.schemas, v)
@@ -155,7 +155,7 @@ func (g *generator) search(want goal) (best *value, result verdict) {
 			best.rejected = append(best.rejected, rejected...)
 		}
 		if checked.fit == fitAlways {
-			example.take()
+			example.markRead()
 			break
 		}
 		if example != nil && !slices.Contains(rejected, example) {
@@ -247,7 +247,7 @@ func (g *generator) alternatives(want goal, all []*node, choice *node) iter.Seq[
 		options = options[at : at+1] // the schema is itself one of the subtypes
 	}
 	return lazily(options, func(option *node) *value {
-		if !g.spend(1 + len(want.schemas)) {
+		if !g.spendBudget(1 + len(want.schemas)) {
 			return nil
 		}
 		narrowed := want
@@ -273,7 +273,7 @@ func tagOf(discriminator, option *node) (property, tag string) {
 	}
 	property, tag = discriminator.field("propertyName").text(), schemaName.FindString(ref)
 	if mapping := discriminator.field("mapping"); mapping.is(kindObject) {
-		for _, entry := range mapping.take().children {
+		for _, entry := range mapping.markRead().children {
 			if entry.scalar == ref || entry.scalar == tag {
 				return property, entry.key
 			}
@@ -367,7 +367,7 @@ func (g *generator) lists(all []*node) []*value {
 		unique = unique || schema.peekText("uniqueItems") == "true"
 	}
 	list := &value{kind: kindList}
-	for i := 0; i < min(count, most) && g.spend(1); i++ {
+	for i := 0; i < min(count, most) && g.spendBudget(1); i++ {
 		want := goal{schemas: collect(all, func(schema *node) *node { return itemSchema(schema, i) })}
 		if unique && count > 1 {
 			want.unique, want.others = true, list.children
@@ -404,7 +404,7 @@ func propertyNames(all []*node) (names []string, required map[string]bool) {
 func (g *generator) objects(all []*node, tags map[string]string) []*value {
 	names, required := propertyNames(all)
 	least, most := countRange(all, "minProperties", "maxProperties")
-	for i := 1; len(names) < least && g.spend(1); i++ {
+	for i := 1; len(names) < least && g.spendBudget(1); i++ {
 		names = append(names, fmt.Sprintf("property%d", i))
 	}
 	for _, name := range slices.Sorted(maps.Keys(tags)) {
@@ -417,7 +417,7 @@ func (g *generator) objects(all []*node, tags map[string]string) []*value {
 	optional := 0
 	for _, name := range names {
 		want := goal{schemas: collect(all, func(schema *node) *node { return propertySchema(schema, name) })}
-		if !g.spend(1+len(all)) || g.isReadOnly(want.schemas...) {
+		if !g.spendBudget(1+len(all)) || g.isReadOnly(want.schemas...) {
 			continue
 		}
 		count := len(required) + optional

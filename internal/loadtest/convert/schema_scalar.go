@@ -102,7 +102,7 @@ func (g *generator) strings(all []*node, variant int) (candidates []*value) {
 	const usualLength = 8
 	least, most := countRange(all, "minLength", "maxLength")
 	length := max(least, min(usualLength, most))
-	if !g.spend(length / bytesPerStep) { // the generator has exceeded its limit of work
+	if !g.spendBudget(length / bytesPerStep) { // the generator has exceeded its limit of work
 		return nil
 	}
 	if sample := strings.Repeat("a", length); length > 0 && length <= generate.MaxString {
@@ -123,12 +123,12 @@ func (g *generator) strings(all []*node, variant int) (candidates []*value) {
 func numberRange(all []*node) (low, high *big.Rat) {
 	for _, schema := range all {
 		for _, keyword := range []string{"minimum", "exclusiveMinimum"} {
-			if bound := exact(schema.peekText(keyword)); bound != nil && (low == nil || bound.Cmp(low) > 0) {
+			if bound := parseExact(schema.peekText(keyword)); bound != nil && (low == nil || bound.Cmp(low) > 0) {
 				low = bound
 			}
 		}
 		for _, keyword := range []string{"maximum", "exclusiveMaximum"} {
-			if bound := exact(schema.peekText(keyword)); bound != nil && (high == nil || bound.Cmp(high) < 0) {
+			if bound := parseExact(schema.peekText(keyword)); bound != nil && (high == nil || bound.Cmp(high) < 0) {
 				high = bound
 			}
 		}
@@ -167,7 +167,7 @@ func numbers(all []*node, variant int) (candidates []*value) {
 	}
 	step := big.NewRat(1, 1)
 	for _, schema := range all {
-		if factor := exact(schema.peekText("multipleOf")); factor != nil && factor.Sign() > 0 {
+		if factor := parseExact(schema.peekText("multipleOf")); factor != nil && factor.Sign() > 0 {
 			step.Mul(step, factor)
 		}
 	}

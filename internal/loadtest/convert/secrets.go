@@ -35,11 +35,11 @@ func (j *job) removeSecrets() {
 	j.variables.Lookup = func(name string) (string, bool) {
 		return "", slices.ContainsFunc(used, func(use []string) bool { return use[2] == name })
 	}
-	for _, v := range j.known {
+	for _, v := range j.knownSecrets {
 		j.variables.Name(v.Name, v.Value) // registers a variable for the value
 	}
 	for range 2 { // A value may be sent before the request that reveals it as a secret.
-		j.replaceInHeaders(j.common)
+		j.replaceInHeaders(j.commonHeaders)
 		for i := range j.requests {
 			j.replaceInRequest(&j.requests[i])
 		}
@@ -51,7 +51,7 @@ func (j *job) removeSecrets() {
 	for i := range j.requests {
 		r := &j.requests[i]
 		if name := j.variables.Replace(r.name, nil); name != r.name {
-			r.name = taken.of(anyPlaceholder.ReplaceAllString(name, ""))
+			r.name = taken.uniqueFor(anyPlaceholder.ReplaceAllString(name, ""))
 		}
 		for n := range r.notes {
 			r.notes[n] = secrets.Hide(r.notes[n])
@@ -149,7 +149,7 @@ func (j *job) secrets() (all []Secret) {
 	for i, r := range j.requests {
 		var text strings.Builder
 		if i == 0 {
-			writeHeaders(&text, "", j.common)
+			writeHeaders(&text, "", j.commonHeaders)
 		}
 		r.write(&text, "")
 		for _, use := range variableUse.FindAllStringSubmatch(text.String(), -1) {

@@ -14,9 +14,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// sent returns the requests of one iteration of a job, without sending them. A placeholder whose value is unknown is
-// replaced by its name.
-func sent(t require.TestingT, f *File, iteration uint64) (requests []*http.Request) {
+// requestsOf returns the requests of one iteration of a job, without sending them. A placeholder whose value is unknown
+// is replaced by its name.
+func requestsOf(t require.TestingT, f *File, iteration uint64) (requests []*http.Request) {
 	text := string(f.Text)
 	for _, s := range f.Secrets {
 		text = strings.ReplaceAll(text, "${secrets."+s.Name+"}", cmp.Or(s.Value, s.Name))
@@ -47,7 +47,7 @@ func sent(t require.TestingT, f *File, iteration uint64) (requests []*http.Reque
 
 // lastSent returns the last request of a job as one line: method, path, headers and body.
 func lastSent(t require.TestingT, f *File) string {
-	requests := sent(t, f, 0)
+	requests := requestsOf(t, f, 0)
 	r := requests[len(requests)-1]
 	var out bytes.Buffer
 	out.WriteString(r.Method + " " + r.URL.RequestURI() + " ")

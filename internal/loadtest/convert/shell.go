@@ -17,8 +17,8 @@ import (
 // variableEnd.
 const variableMark, variableEnd = "\x01", "\x02"
 
-// marked matches an encoded shell variable.
-var marked = regexp.MustCompile(variableMark + "([^" + variableEnd + "]*)" + variableEnd)
+// encodedVariable matches an encoded shell variable.
+var encodedVariable = regexp.MustCompile(variableMark + "([^" + variableEnd + "]*)" + variableEnd)
 
 // place is the part of a job file in which a variable is used. It decides which placeholder replaces the variable.
 type place int
@@ -33,10 +33,10 @@ const (
 	inQuery
 )
 
-// variables converts a text for a job file: it replaces each encoded shell variable by a placeholder, such as
+// convertVariables converts a text for a job file: it replaces each encoded shell variable by a placeholder, such as
 // ${env.NAME}.
-func variables(text string, at place) string {
-	return marked.ReplaceAllStringFunc(literal(text), func(found string) string {
+func convertVariables(text string, at place) string {
+	return encodedVariable.ReplaceAllStringFunc(escapeLiteral(text), func(found string) string {
 		name := strings.Trim(found, variableMark+variableEnd)
 		switch {
 		case at == inSecret && !strings.Contains(name, ":-"):
@@ -52,21 +52,21 @@ func variables(text string, at place) string {
 // job inserts them.
 func encodeVariables(text string) string {
 	out, at := "", 0
-	for _, found := range marked.FindAllStringIndex(text, -1) {
-		out += url.QueryEscape(text[at:found[0]]) + variables(text[found[0]:found[1]], inHeader)
+	for _, found := range encodedVariable.FindAllStringIndex(text, -1) {
+		out += url.QueryEscape(text[at:found[0]]) + convertVariables(text[found[0]:found[1]], inHeader)
 		at = found[1]
 	}
 	return out + url.QueryEscape(text[at:])
 }
 
-// shown formats a text for a comment: it writes marked variables as $NAME.
-func shown(text string) string { return marked.ReplaceAllString(text, "$$$1") }
+// displayText formats a text for a comment: it writes marked variables as $NAME.
+func displayText(text string) string { return encodedVariable.ReplaceAllString(text, "$$$1") }
 
 // commandLine is a command as a shell gives it to a program.
 type commandLine struct {
-	words []string
-	stdin string // input given in the command line, such as a here-document
-	more  bool   // other commands follow
+	words           []string
+	stdin           string // input given in the command line, such as a here-document
+	hasMoreCommands bool   // other commands follow
 }
 
 // readLine splits a command line like a POSIX shell, or like cmd.exe if it has the caret escapes of Windows.
@@ -100,7 +100,7 @@ func shellLine(text string) (line *commandLine, err error) {
 	if len(file.Stmts) == 0 {
 		return &commandLine{}, nil
 	}
-	line = &commandLine{more: len(file.Stmts) > 1}
+	line = &commandLine{hasMoreCommands: len(file.Stmts) > 1}
 	first := file.Stmts[0]
 	for {
 		if first.Background {
@@ -111,7 +111,7 @@ func shellLine(text string) (line *commandLine, err error) {
 			break
 		}
 		if both.Op != syntax.Pipe && both.Op != syntax.PipeAll { // A command after a pipe only processes the response.
-			line.more = true
+			line.hasMoreCommands = true
 		}
 		first = both.X
 	}

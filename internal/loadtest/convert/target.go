@@ -10,11 +10,11 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
-// sendTo makes all requests go to target, the base URL of the service under load, and adds a note that names the
+// setTarget makes all requests go to target, the base URL of the service under load, and adds a note that names the
 // origins that it replaces. Each importer stores the origin (scheme and host) of a request apart from the rest of its
 // URL, which starts with a slash. So no other host remains in a URL.
-func (j *job) sendTo(target string) error {
-	if _, _, err := split(target); err != nil && !strings.EqualFold(target, jobfile.Builtin) &&
+func (j *job) setTarget(target string) error {
+	if _, _, err := split(target); err != nil && !strings.EqualFold(target, jobfile.BuiltinTarget) &&
 		!strings.Contains(target, "${env.") {
 		return fmt.Errorf("--target %w", err)
 	}

@@ -19,7 +19,7 @@ func (r *request) noteUnread(source *node, ignoredGroup classifier) {
 	var paths []string
 	for _, n := range source.unread() {
 		if ignoredGroup(n) == "" && !strings.HasPrefix(n.key, "x-") {
-			paths = append(paths, n.take().pathFrom(source))
+			paths = append(paths, n.markRead().pathFrom(source))
 		}
 	}
 	if len(paths) > 0 {

@@ -49,7 +49,7 @@ func equal(a, b *value) fit {
 	case a.placeholder != "" || b.placeholder != "":
 		return fitUnknown
 	case a.kind == kindNumber && a.text != b.text:
-		x, y := exact(a.text), exact(b.text)
+		x, y := parseExact(a.text), parseExact(b.text)
 		return fitIf(x != nil && y != nil && x.Cmp(y) == 0)
 	}
 	result := fitIf(a.text == b.text)
@@ -66,8 +66,8 @@ func equal(a, b *value) fit {
 	return result
 }
 
-// exact parses a number without rounding. It returns nil for any other text.
-func exact(text string) *big.Rat {
+// parseExact parses a number without rounding. It returns nil for any other text.
+func parseExact(text string) *big.Rat {
 	if !jsonNumber.MatchString(text) {
 		return nil
 	}

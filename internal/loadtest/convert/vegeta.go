@@ -35,7 +35,7 @@ func Vegeta(data []byte, rowsFile, target string) (*File, error) {
 		if err != nil {
 			return fmt.Errorf("line %d: %w", line, err)
 		}
-		r.origin, r.url, r.method = origin, literal(path), cmp.Or(r.method, "GET")
+		r.origin, r.url, r.method = origin, escapeLiteral(path), cmp.Or(r.method, "GET")
 		all = append(all, r)
 		return nil
 	}
@@ -51,7 +51,7 @@ func Vegeta(data []byte, rowsFile, target string) (*File, error) {
 		return nil, errors.New("no target: a line like GET http://127.0.0.1:8080/ is one")
 	}
 	j := &job{
-		name: nameOf(all[0].origin), target: all[0].origin, rate: "50/s", shared: true,
+		name: nameOf(all[0].origin), target: all[0].origin, rate: "50/s", sharesRate: true,
 		notes: []string{"Made of vegeta's targets, which take turns."},
 	}
 	var rows []byte
@@ -64,7 +64,7 @@ func Vegeta(data []byte, rowsFile, target string) (*File, error) {
 	}
 	known := names{}
 	for i := range all {
-		all[i].name = known.of(all[i].url)
+		all[i].name = known.uniqueFor(all[i].url)
 	}
 	j.requests = all
 	file, err := j.file(target)
@@ -92,11 +92,11 @@ func vegetaJSON(text []byte, add func(r request, address string, line int) error
 		slices.Sort(names)
 		for _, name := range names {
 			for _, value := range t.Header[name] {
-				r.addHeader(name, literal(value))
+				r.addHeader(name, escapeLiteral(value))
 			}
 		}
 		if len(t.Body) > 0 {
-			r.setBody(string(t.Body), literal)
+			r.setBody(string(t.Body), escapeLiteral)
 		}
 		if err := add(r, t.URL, i+1); err != nil {
 			return err
@@ -141,7 +141,7 @@ func vegetaHTTP(text string, add func(r request, address string, line int) error
 			if !isHeader {
 				return fmt.Errorf("line %d: %q: must be a header, like Accept: text/plain", i+1, line)
 			}
-			r.addHeader(strings.TrimSpace(name), literal(strings.TrimSpace(value)))
+			r.addHeader(strings.TrimSpace(name), escapeLiteral(strings.TrimSpace(value)))
 		}
 	}
 	return finish()

@@ -154,9 +154,9 @@ func tagsOf(plans []results.Plan) (tags []threshold.WorkflowTags) {
 	return tags
 }
 
-// OfFollowed returns the criteria of a job that was submitted elsewhere, extended by the conditions in more. The job
+// OfFollowedJob returns the criteria of a job that was submitted elsewhere, extended by the conditions in more. The job
 // may have no stored criteria.
-func OfFollowed(job protocol.JobStatus, more []string, parse Parser) (c Criteria, err error) {
+func OfFollowedJob(job protocol.JobStatus, more []string, parse Parser) (c Criteria, err error) {
 	var kept keptCriteria
 	if job.Criteria != "" {
 		if err := json.Unmarshal([]byte(job.Criteria), &kept); err != nil {

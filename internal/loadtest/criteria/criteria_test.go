@@ -31,7 +31,7 @@ workflows:
 	status := protocol.JobStatus{
 		Criteria: mine.Text(), Workflows: []protocol.WorkflowStatus{{Name: "browse"}, {Name: "pay"}},
 	}
-	theirs, err := OfFollowed(status, []string{"p50 < 1s"}, jobfile.ThresholdsOf)
+	theirs, err := OfFollowedJob(status, []string{"p50 < 1s"}, jobfile.ThresholdsOf)
 	require.NoError(t, err)
 	require.Equal(t, "p50", theirs.Thresholds.Conditions[3].Name)
 	theirs.Thresholds.Conditions = theirs.Thresholds.Conditions[:3]
@@ -52,11 +52,11 @@ func TestClientsThatFollowAJobApplyItsDefaultErrorThreshold(t *testing.T) {
 		status := protocol.JobStatus{
 			Criteria: mine.Text(), Workflows: []protocol.WorkflowStatus{{Name: "a"}, {Name: "b"}},
 		}
-		theirs, err := OfFollowed(status, nil, jobfile.ThresholdsOf)
+		theirs, err := OfFollowedJob(status, nil, jobfile.ThresholdsOf)
 		require.NoError(t, err)
 		require.Equal(t, mine.Thresholds.Conditions, theirs.Thresholds.Conditions)
 		require.Equal(t, mine.Recording.After, theirs.Recording.After) // the workflows that each workflow waits for
-		theirs, err = OfFollowed(status, []string{"error_rate < 5%"}, jobfile.ThresholdsOf)
+		theirs, err = OfFollowedJob(status, []string{"error_rate < 5%"}, jobfile.ThresholdsOf)
 		require.NoError(t, err)
 		require.False(t, theirs.Thresholds.Conditions[0].Default, "the follower's threshold replaces the default")
 	}
@@ -70,7 +70,7 @@ func TestKeptCriteriaStayReadable(t *testing.T) {
 			`"warm_up":2000000000,"window":1000000000,"datacenters":["a"]}`,
 		Workflows: []protocol.WorkflowStatus{{Name: "pay"}},
 	}
-	c, err := OfFollowed(status, nil, jobfile.ThresholdsOf)
+	c, err := OfFollowedJob(status, nil, jobfile.ThresholdsOf)
 	require.NoError(t, err)
 	require.Equal(t, "pay", c.Thresholds.Conditions[0].Of.Workflow)
 	require.Equal(t, 5*time.Second, c.Thresholds.Conditions[0].After) // the delay of the abort
@@ -78,7 +78,7 @@ func TestKeptCriteriaStayReadable(t *testing.T) {
 	require.Equal(t, 20*time.Millisecond, c.Thresholds.SendLagP99)
 	require.Equal(t, 2*time.Second, c.Thresholds.WarmUp)
 	require.Equal(t, time.Second, c.Recording.Window)
-	c, err = OfFollowed(protocol.JobStatus{Criteria: "{}"}, []string{"p95 < 1s"}, jobfile.ThresholdsOf)
+	c, err = OfFollowedJob(protocol.JobStatus{Criteria: "{}"}, []string{"p95 < 1s"}, jobfile.ThresholdsOf)
 	require.NoError(t, err)
 	require.Len(t, c.Thresholds.Conditions, 1, "a job that was submitted without the default keeps its verdict")
 }

@@ -9,22 +9,22 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// highest writes, as Markdown, what a search for the highest rate (--find-rate) has found. Each step of the search is a
-// short load at one rate.
-func highest(b *strings.Builder, h *results.HighestRate) {
+// writeHighestRate writes, as Markdown, what a search for the highest rate (--find-rate) has found. Each step of the
+// search is a short load at one rate.
+func writeHighestRate(b *strings.Builder, h *results.HighestRate) {
 	if h == nil {
 		return
 	}
-	fmt.Fprintf(b, "**%s**, with %s.\n\n", outcome.HighestAnswer(h), Code(h.Criteria))
+	fmt.Fprintf(b, "**%s**, with %s.\n\n", outcome.DescribeHighest(h), Code(h.Criteria))
 	if h.Reason != "" {
-		fmt.Fprintf(b, "Beyond it, %s.\n\n", plain(h.Reason))
+		fmt.Fprintf(b, "Beyond it, %s.\n\n", escapeCell(h.Reason))
 	}
 	marks := map[string]string{results.StepHolds: "✅", results.StepExceeds: "❌", results.StepLate: "⚠️"}
 	var table [][]string
 	for _, s := range h.Steps {
 		table = append(table, []string{
 			marks[s.Result], results.PerSecond(s.Rate), results.PerSecond(s.Answered), Milliseconds(s.P50),
-			Milliseconds(s.P99), fmt.Sprintf("%.3g %%", 100*s.Errors), plain(s.Reason),
+			Milliseconds(s.P99), fmt.Sprintf("%.3g %%", 100*s.Errors), escapeCell(s.Reason),
 		})
 	}
 	if len(table) > 0 {
@@ -43,7 +43,7 @@ func writeSteps(out *bytes.Buffer, steps []results.RateStep) {
 		s := &steps[i]
 		writeRecord(out, []string{
 			number(&s.Rate), number(&s.Answered), number(&s.Seconds), count(s.Requests), number(&s.Errors),
-			number(s.P50), number(s.P99), number(s.DelayP99), s.Result, text(s.Reason),
+			number(s.P50), number(s.P99), number(s.DelayP99), s.Result, escapeFormula(s.Reason),
 		})
 	}
 }

@@ -11,13 +11,13 @@ import (
 
 // A search for the highest rate tries one rate in each of its steps. Every export format lists these steps.
 func TestReportsOfASearchHaveItsSteps(t *testing.T) {
-	d, high, p99 := result(), 210.0, 12.5
+	d, high, p99 := sampleResult(), 210.0, 12.5
 	d.HighestRate = &results.HighestRate{
 		Rate: 200, Low: 190, High: &high, Criteria: "p99{a|b} < 200ms", Limit: results.LimitTarget,
 		Steps: []results.RateStep{
 			// Rate is the requests a second that a step has tried, and Answered the responses a second that it got.
 			{Rate: 100, Answered: 100, P99: &p99, Result: results.StepHolds, Requests: 900},
-			{Rate: 300, Answered: 201, Result: results.StepExceeds, Reason: hostile},
+			{Rate: 300, Answered: 201, Result: results.StepExceeds, Reason: hostileText},
 		},
 	}
 	markdown, err := Markdown(d)

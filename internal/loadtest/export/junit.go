@@ -37,7 +37,7 @@ func JUnit(d *results.Document) ([]byte, error) {
 	}
 	s.Cases = append(s.Cases, run)
 	for _, t := range d.Thresholds {
-		if t.IsMinor() && !t.Crossed {
+		if t.IsBuiltInDefault() && !t.Crossed {
 			continue
 		}
 		c := junit.Case{Class: class, Name: t.Condition(), Out: t.Seen}

@@ -42,18 +42,18 @@ func MarkdownWithBodies(d *results.Document) ([]byte, error) {
 	if !d.Complete {
 		b.WriteString("**The result is incomplete**: not every planned request is accounted for.\n\n")
 	}
-	highest(&b, d.HighestRate)
-	thresholds(&b, d.Thresholds)
+	writeHighestRate(&b, d.HighestRate)
+	writeThresholds(&b, d.Thresholds)
 	for _, note := range d.MeasuredNotes() {
 		fmt.Fprintf(&b, "%s\n\n", note)
 	}
 	// The measured totals, which leave out the warm-up, replace the totals of the whole job.
 	d = d.AsMeasured()
 	Table(&b, []string{"", "planned", "sent", "ok", "failed", "no response", "p50", "p95", "p99", "max"}, rows(d))
-	notes(&b, d)
-	phases(&b, d.PhasesInOrder())
-	causes(&b, d.Causes)
-	failures(&b, d.FirstFailures())
+	writeNotes(&b, d)
+	writePhases(&b, d.PhasesInOrder())
+	writeCauses(&b, d.Causes)
+	writeFailures(&b, d.FirstFailures())
 	for _, p := range d.Plan {
 		fmt.Fprintf(&b, "- %s: %s, %s", Code(p.Workflow), p.Load, Code(strings.TrimSpace(p.Method+" "+p.URL)))
 		if len(p.Tags) > 0 {
@@ -67,10 +67,10 @@ func MarkdownWithBodies(d *results.Document) ([]byte, error) {
 	return []byte(b.String()), nil
 }
 
-func thresholds(b *strings.Builder, all []results.Threshold) {
+func writeThresholds(b *strings.Builder, all []results.Threshold) {
 	var table [][]string
 	for _, t := range all {
-		if t.IsMinor() && !t.Crossed {
+		if t.IsBuiltInDefault() && !t.Crossed {
 			continue
 		}
 		mark := "✅"
@@ -81,7 +81,7 @@ func thresholds(b *strings.Builder, all []results.Threshold) {
 			mark = "❌"
 		}
 		// Seen is the value that the run has measured.
-		table = append(table, []string{mark, Code(t.Condition()), plain(t.Seen), plain(t.Note())})
+		table = append(table, []string{mark, Code(t.Condition()), escapeCell(t.Seen), escapeCell(t.Note())})
 	}
 	if len(table) > 0 {
 		Table(b, []string{"", "threshold", "result", ""}, table)
@@ -110,8 +110,8 @@ func planned(n results.Counts) uint64 {
 	return n.Requests + results.Sum(n.NotSent)
 }
 
-// notes writes remarks about what the table does not show.
-func notes(b *strings.Builder, d *results.Document) {
+// writeNotes writes remarks about what the table does not show.
+func writeNotes(b *strings.Builder, d *results.Document) {
 	var lines []string
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	if d.Errors() > 0 {
@@ -150,7 +150,7 @@ func row(name string, planned uint64, n results.Counts, times results.Quantiles)
 // maxCauses is how many causes of failures are listed.
 const maxCauses = 10
 
-func causes(b *strings.Builder, all []results.Cause) {
+func writeCauses(b *strings.Builder, all []results.Cause) {
 	var table [][]string
 	for _, c := range all {
 		if c.Outcome != "ok" && c.Outcome != "interrupted" && len(table) < maxCauses {
@@ -162,7 +162,7 @@ func causes(b *strings.Builder, all []results.Cause) {
 	}
 }
 
-func phases(b *strings.Builder, all []results.Phase) {
+func writePhases(b *strings.Builder, all []results.Phase) {
 	var table [][]string
 	for _, p := range all {
 		table = append(table, []string{p.Name, count(p.Count), Milliseconds(p.P50), Milliseconds(p.P99)})
@@ -172,8 +172,8 @@ func phases(b *strings.Builder, all []results.Phase) {
 	}
 }
 
-// failures shows the first failed request of each cause, as folded text.
-func failures(b *strings.Builder, all []results.Failure) {
+// writeFailures shows the first failed request of each cause, as folded text.
+func writeFailures(b *strings.Builder, all []results.Failure) {
 	for i := range all[:min(len(all), maxCauses)] {
 		f := &all[i]
 		text := f.Request.String()
@@ -249,5 +249,5 @@ func Code(text string) string {
 	return fence + strings.ReplaceAll(text, "|", `\|`) + fence
 }
 
-// plain escapes windtunnel's own text for a table cell. A user's text needs Code instead.
-func plain(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
+// escapeCell escapes windtunnel's own text for a table cell. A user's text needs Code instead.
+func escapeCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }

@@ -85,8 +85,8 @@ var columns = []struct {
 	{"time", func(r *Row) string { return r.Time.Format(time.RFC3339Nano) }},
 	{"second", func(r *Row) string { return number(&r.Second) }},
 	{"seconds", func(r *Row) string { return number(&r.Length) }},
-	{"workflow", func(r *Row) string { return text(r.Workflow) }},
-	{"datacenter", func(r *Row) string { return text(r.Datacenter) }},
+	{"workflow", func(r *Row) string { return escapeFormula(r.Workflow) }},
+	{"datacenter", func(r *Row) string { return escapeFormula(r.Datacenter) }},
 	{"planned", func(r *Row) string { return countOrNone(r.Planned) }},
 	{"sent", func(r *Row) string { return countOrNone(r.Sent) }},
 	{"ok", func(r *Row) string { return count(r.OK) }},
@@ -103,7 +103,7 @@ var columns = []struct {
 	{"answered", func(r *Row) string { return count(r.Answered) }},
 	{"interrupted", func(r *Row) string { return count(r.Interrupted) }},
 	{"iterations", func(r *Row) string { return count(r.Iterations) }},
-	{"step", func(r *Row) string { return text(r.Step) }},
+	{"step", func(r *Row) string { return escapeFormula(r.Step) }},
 	{"lookup_p50_ms", func(r *Row) string { return number(r.Phases["lookup"].P50) }},
 	{"lookup_p99_ms", func(r *Row) string { return number(r.Phases["lookup"].P99) }},
 	{"connect_p50_ms", func(r *Row) string { return number(r.Phases["connect"].P50) }},
@@ -114,7 +114,7 @@ var columns = []struct {
 	{"first_byte_p99_ms", func(r *Row) string { return number(r.Phases["first_byte"].P99) }},
 	{"transfer_p50_ms", func(r *Row) string { return number(r.Phases["transfer"].P50) }},
 	{"transfer_p99_ms", func(r *Row) string { return number(r.Phases["transfer"].P99) }},
-	{"tags", func(r *Row) string { return text(r.Tags.String()) }},
+	{"tags", func(r *Row) string { return escapeFormula(r.Tags.String()) }},
 }
 
 // CSV returns the time series of a job as a table for spreadsheets. For a search for the highest rate, it returns the
@@ -160,7 +160,7 @@ func quoted(cell string) string {
 }
 
 // Cell returns a user's text as a CSV cell, escaped so that no spreadsheet takes it for a formula or for several cells.
-func Cell(name string) string { return quoted(text(name)) }
+func Cell(name string) string { return quoted(escapeFormula(name)) }
 
 // marked adds a byte order mark if there are characters beyond ASCII, which Excel otherwise shows wrongly. Pure ASCII
 // gets no mark, because other programs may read it as part of the first column's name.
@@ -189,8 +189,8 @@ func number(value *float64) string {
 	return strconv.FormatFloat(*value, 'f', -1, 64)
 }
 
-// text puts an apostrophe in front of a name that a spreadsheet would otherwise take for a formula.
-func text(name string) string {
+// escapeFormula puts an apostrophe in front of a name that a spreadsheet would otherwise take for a formula.
+func escapeFormula(name string) string {
 	if name != "" && strings.ContainsRune("=+-@\t\r", rune(name[0])) {
 		return "'" + name
 	}

@@ -98,7 +98,7 @@ func TestTheSummarySaysWhatPreventsAHigherRate(t *testing.T) {
 	require.Equal(t, []any{200.0, 195.0, 207.0, results.LimitTarget}, []any{h.Rate, h.Low, *h.High, h.Limit})
 	require.Equal(t, "at 220/s: p99 was 300ms; the target responded to 200/s", h.Reason)
 	Summarize(h, ratesearch.Decision{
-		State: ratesearch.Generator, Estimate: ratesearch.Estimate{Rate: 100, Low: 100, High: math.Inf(1)},
+		State: ratesearch.GeneratorLimited, Estimate: ratesearch.Estimate{Rate: 100, Low: 100, High: math.Inf(1)},
 	}, false)
 	require.Nil(t, h.High)
 	require.Equal(t, "at 150/s: the generator was 1s late; it used 90 % of this machine's CPU time", h.Reason)

@@ -27,7 +27,7 @@ func TestJourneyTimeExcludesThePauseAfterTheLastRequest(t *testing.T) {
 // of the iterations if they clearly outlast the warm-up, and otherwise 0.
 func TestAStepNoticesThinkTimesBeyondItsWarmUp(t *testing.T) {
 	for think, want := range map[time.Duration]time.Duration{time.Second / 2: 0, 10 * time.Second: 11 * time.Second} {
-		step := taken(t, "p99 < 1s", func(int) (all stats.Tally) {
+		step := finishedStep(t, "p99 < 1s", func(int) (all stats.Tally) {
 			all.Sent(stats.Sample{Service: think + 2*time.Millisecond})
 			all.Request(stats.Sample{Service: time.Millisecond})
 			return all
@@ -37,7 +37,7 @@ func TestAStepNoticesThinkTimesBeyondItsWarmUp(t *testing.T) {
 }
 
 func TestAStepIsJudgedByTheTimesOfItsIterations(t *testing.T) {
-	step := taken(t, "p95 < 1s", func(int) (all stats.Tally) {
+	step := finishedStep(t, "p95 < 1s", func(int) (all stats.Tally) {
 		all.Sent(stats.Sample{Latency: 2 * time.Second})
 		all.Request(stats.Sample{Latency: time.Millisecond})
 		return all
@@ -57,11 +57,11 @@ func TestAStepIsJudgedByTheTimesOfItsIterations(t *testing.T) {
 
 // The last iterations end under a falling load. Their fast responses must not hide that the full load fails.
 func TestTheEndsOfJourneysDoNotHideAFailure(t *testing.T) {
-	step := taken(t, "p95 < 1s", func(int) stats.Tally { return answered(25, 0, 2*time.Second) })
+	step := finishedStep(t, "p95 < 1s", func(int) stats.Tally { return responseTally(25, 0, 2*time.Second) })
 	step.Journey = time.Second / 4
 	// K is the index of a window. Course, below, records the job's time series.
 	tail := []stats.Window{{K: 12, Revision: 1, Parts: []stats.Part{
-		{Workflow: "request", Tally: answered(10_000, 0, time.Millisecond)},
+		{Workflow: "request", Tally: responseTally(10_000, 0, time.Millisecond)},
 	}}}
 	step.Ending.Course.Callbacks().Windows(tail)
 	step.Windows.Add(tail)

@@ -15,10 +15,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// taken returns a finished step of a rate search (a Taken): 3 s of load at 100/s, half a second of which is warm-up.
-// Window k has the requests that window(k) returns. Processors is the share of the CPUs that the load generator has
-// used.
-func taken(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken {
+// finishedStep returns a finished step of a rate search (a Taken): 3 s of load at 100/s, half a second of which is
+// warm-up. Window k has the requests that window(k) returns. Processors is the share of the CPUs that the load
+// generator has used.
+func finishedStep(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken {
 	t.Helper()
 	job, err := jobfile.Request{URL: "http://127.0.0.1:1/", Rate: "100/s", For: "3s"}.Job()
 	require.NoError(t, err)
@@ -38,8 +38,9 @@ func taken(t *testing.T, criteria string, window func(k int) stats.Tally) *Taken
 	return step
 }
 
-// answered returns a tally of n requests that were sent with the delay late, and whose responses took the time takes.
-func answered(n int, late, takes time.Duration) (all stats.Tally) {
+// responseTally returns a tally of n requests that were sent with the delay late, and whose responses took the time
+// takes.
+func responseTally(n int, late, takes time.Duration) (all stats.Tally) {
 	all.Counts.OK = uint64(n)
 	for range n {
 		all.Measures.SendLag.Add(late)
@@ -52,11 +53,11 @@ func answered(n int, late, takes time.Duration) (all stats.Tally) {
 func TestAStepBlamesTheTargetOrTheLoadGenerator(t *testing.T) {
 	const ms = time.Millisecond
 	steady := func(late, takes time.Duration) func(int) stats.Tally {
-		return func(int) stats.Tally { return answered(25, late, takes) }
+		return func(int) stats.Tally { return responseTally(25, late, takes) }
 	}
 	failing := func(late time.Duration) func(int) stats.Tally {
 		return func(int) stats.Tally {
-			all := answered(25, late, 20*ms)
+			all := responseTally(25, late, 20*ms)
 			all.Counts.OK, all.Counts.Failed = 20, 5
 			return all
 		}
@@ -74,23 +75,23 @@ func TestAStepBlamesTheTargetOrTheLoadGenerator(t *testing.T) {
 		{"sent late, but in time", "p99 < 1s", steady(150*ms, 100*ms), results.StepHolds, ""},
 		{"slow in the warm-up", "p99 < 200ms", func(k int) stats.Tally {
 			if k < 2 {
-				return answered(25, 0, time.Second)
+				return responseTally(25, 0, time.Second)
 			}
-			return answered(25, 0, 20*ms)
+			return responseTally(25, 0, 20*ms)
 		}, results.StepHolds, ""},
 		{"a queue that fills", "p99 < 200ms", func(k int) stats.Tally {
-			return answered(25, 0, time.Duration(20+3*k)*ms)
+			return responseTally(25, 0, time.Duration(20+3*k)*ms)
 		}, results.StepExceeds, "response times keep growing"},
 		{"failures", "p99 < 1s and error_rate < 1%", failing(50 * ms), results.StepExceeds, "20% of the requests"},
 		{"failures in bursts", "error_rate < 1%", failing(150 * ms), results.StepLate, "the generator was 15"},
 		{"too many waiting", "p99 < 1s", func(int) stats.Tally {
-			all := answered(5, 0, 20*ms)
+			all := responseTally(5, 0, 20*ms)
 			all.Counts.NotSent[stats.NotStarted] = 20
 			return all
 		}, results.StepExceeds, "too many were waiting"},
 		{"nothing", "p99 < 1s", func(int) stats.Tally { return stats.Tally{} }, results.StepLate, "nothing was sent"},
 	} {
-		step, row := taken(t, c.criteria, c.window).Measure()
+		step, row := finishedStep(t, c.criteria, c.window).Measure()
 		require.Equal(t, c.result, row.Result, "%s: %s", c.name, row.Reason)
 		require.Contains(t, row.Reason, c.reason, c.name)
 		require.Equal(t, c.result == results.StepHolds, step.Holds(), c.name)

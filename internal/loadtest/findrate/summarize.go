@@ -21,7 +21,7 @@ func Summarize(h *results.HighestRate, d ratesearch.Decision, stopped bool) {
 		h.Limit = results.LimitStopped
 	case d.State == ratesearch.Searching:
 		h.Limit = ""
-	case d.State == ratesearch.Generator:
+	case d.State == ratesearch.GeneratorLimited:
 		h.Limit = results.LimitGenerator
 	case d.State == ratesearch.Unconfirmed:
 		h.Limit = results.LimitUnconfirmed

@@ -31,7 +31,7 @@ const (
 type guard struct {
 	job     *Job
 	known   atomic.Pointer[knowledge] // nil before the first response
-	tripped atomic.Pointer[trip]
+	tripped atomic.Pointer[abortReason]
 }
 
 // knowledge is what the gates have told a guard. It is immutable.
@@ -41,8 +41,8 @@ type knowledge struct {
 	leaderless time.Duration       // how long only standby gates have responded
 }
 
-// trip is why a guard has ended a job.
-type trip struct {
+// abortReason is why a guard has ended a job.
+type abortReason struct {
 	text      string
 	crossed   *results.Threshold // nil: the thresholds cannot be checked
 	byInterim bool               // The threshold was crossed by interim totals.
@@ -91,7 +91,7 @@ func (g *guard) start(ctx context.Context, abort func()) {
 }
 
 // check returns why a job must not continue, or nil. course has the job's time series.
-func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *trip {
+func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *abortReason {
 	if known == nil {
 		return nil
 	}
@@ -101,10 +101,10 @@ func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *tri
 	switch status := known.status; {
 	case status != nil && status.State != protocol.JobRunning:
 	case status != nil && status.LedgerFailing >= maxUnguarded:
-		return &trip{text: fmt.Sprintf("%s: the gate has not written its ledger for %v", outcome.Unguarded,
+		return &abortReason{text: fmt.Sprintf("%s: the gate has not written its ledger for %v", outcome.Unguarded,
 			maxUnguarded)}
 	case known.leaderless >= maxUnguarded:
-		return &trip{text: fmt.Sprintf("%s: no gate has led for %v", outcome.Unguarded, maxUnguarded)}
+		return &abortReason{text: fmt.Sprintf("%s: no gate has led for %v", outcome.Unguarded, maxUnguarded)}
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *tri
 // checkThresholds returns the threshold that aborts a job, or nil. Without totals it checks nothing, unless a status
 // has shown that the gate keeps no totals. Otherwise it does not use the windows of the time series in place of totals,
 // since they include late responses to warm-up requests.
-func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowledge) *trip {
+func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowledge) *abortReason {
 	totals := &measured.Totals{WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window}
 	if known.status != nil && known.status.Measured != nil {
 		totals = known.status.Measured
@@ -127,5 +127,5 @@ func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowl
 	if crossed == nil {
 		return nil
 	}
-	return &trip{outcome.AbortReason(crossed, byInterim), crossed, byInterim}
+	return &abortReason{outcome.AbortReason(crossed, byInterim), crossed, byInterim}
 }

@@ -29,7 +29,7 @@ func part(seconds int64, ok, failed uint64) measured.Part {
 
 // tripOf returns why the guard, which watches the thresholds that abort a job, would cancel a job with this condition.
 // It returns nil if the job may continue. known is what the gates have reported.
-func tripOf(condition threshold.Condition, known knowledge) *trip {
+func tripOf(condition threshold.Condition, known knowledge) *abortReason {
 	condition.Abort = true
 	c := &criteria.Criteria{Recording: series.Config{Window: time.Second}}
 	c.Thresholds.Conditions = []threshold.Condition{condition}

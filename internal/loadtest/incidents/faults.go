@@ -56,8 +56,8 @@ func (f Fault) OfWorker() bool { return slices.Contains(workerKinds(), f.Kind) |
 // OfIdleWorkers reports whether the fault is the failure of workers that run no load of the job.
 func (f Fault) OfIdleWorkers() bool { return slices.Contains(idleKinds(), f.Kind) }
 
-// IsQueue reports whether the fault keeps the job in the queue from its acceptance on.
-func (f Fault) IsQueue() bool { return slices.Contains(queueKinds(), f.Kind) }
+// KeepsJobQueued reports whether the fault keeps the job in the queue from its acceptance on.
+func (f Fault) KeepsJobQueued() bool { return slices.Contains(queueKinds(), f.Kind) }
 
 // OfClient reports whether the fault is a request of a client.
 func (f Fault) OfClient() bool { return slices.Contains(clientKinds(), f.Kind) }
@@ -65,8 +65,8 @@ func (f Fault) OfClient() bool { return slices.Contains(clientKinds(), f.Kind) }
 // IsLevel reports whether the fault raises the backpressure level.
 func (f Fault) IsLevel() bool { return slices.Contains(levelKinds(), f.Kind) }
 
-// isLocal reports whether a kind of event is about one datacenter.
-func isLocal(kind incident.Kind) bool {
+// isOfDatacenter reports whether a kind of event is about one datacenter.
+func isOfDatacenter(kind incident.Kind) bool {
 	return kind == incident.ManagerStopped || slices.Contains(managerKinds(), kind) || Fault{Kind: kind}.OfWorker()
 }
 

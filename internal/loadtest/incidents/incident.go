@@ -139,7 +139,7 @@ func (in *Incident) validate() error {
 		inRange(v, at+"from_ms", e.From, 0, maxTime)
 		inRange(v, at+"until_ms", e.Until, e.From, maxTime)
 		inRange(v, at+"workflow", e.Workflow, 0, uint32(len(r.Workflows)-1))
-		if isLocal(e.Kind) && in.datacenter(e.Datacenter) < 0 {
+		if isOfDatacenter(e.Kind) && in.datacenter(e.Datacenter) < 0 {
 			return fmt.Errorf("%sdatacenter is %q, must be one of incident.datacenters", at, e.Datacenter)
 		}
 	}

@@ -135,7 +135,7 @@ func (in *Incident) disturbedTime(t *timeline) [2]time.Duration {
 		if f.Permanent && !in.hadSuccessor() {
 			f.Until = t.end
 		}
-		if !f.IsQueue() {
+		if !f.KeepsJobQueued() {
 			from, until = min(from, f.From), max(until, f.Until)
 		}
 	}

@@ -239,7 +239,7 @@ func shorten(faults []Fault, points []time.Duration) func(time.Duration) time.Du
 		for i := 1; i < len(points) && points[i-1] < at; i++ {
 			from, limit := points[i-1], maxQuiet
 			if slices.ContainsFunc(faults, func(f Fault) bool {
-				return !f.IsQueue() && f.From <= from && (from < f.Until || f.Permanent && !f.OfWorker())
+				return !f.KeepsJobQueued() && f.From <= from && (from < f.Until || f.Permanent && !f.OfWorker())
 			}) {
 				limit = maxOutage
 			} else if from > 0 {
@@ -292,7 +292,7 @@ func (s *Script) shortenTimes(in *Incident, workflows []incident.Workflow) *time
 	}
 	for i, f := range s.Faults {
 		s.Faults[i].From, s.Faults[i].Until = t.short(f.From), t.short(f.Until)
-		if f.IsQueue() {
+		if f.KeepsJobQueued() {
 			f.Until = min(f.Until, t.observed)
 		}
 		if lasts := t.span(f.From, f.Until); lasts < f.Until-f.From {

@@ -81,7 +81,7 @@ const iterationPrefix = "iteration_"
 // parseName sets the metric of a condition from its name, such as p95.
 func parseName(c *threshold.Condition, name string) (err error) {
 	plain := strings.ToLower(name)
-	if hint, known := otherFigures[plain]; known {
+	if hint, known := k6MetricHints[plain]; known {
 		return fmt.Errorf("%s: write %s", name, hint)
 	}
 	plain, c.Iteration = strings.CutPrefix(plain, iterationPrefix)

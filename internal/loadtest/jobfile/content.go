@@ -18,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// content is a request body that the job file gives in a form that needs conversion, such as JSON or form fields.
-type content struct {
+// bodyContent is a request body that the job file gives in a form that needs conversion, such as JSON or form fields.
+type bodyContent struct {
 	target *load.Target
 	form   contentForm
 }
@@ -42,16 +42,16 @@ type credentials struct {
 // compressed is a target whose responses may be compressed.
 type compressed load.Target
 
-// imply notes a header that follows from another key of the job file, as Content-Type follows from json. If name is
-// empty, value is the implied HTTP method. A header that the job file states takes precedence; if its value is empty,
-// the header is not sent at all.
-func (r *reader) imply(name, value string) {
+// addImpliedHeader notes a header that follows from another key of the job file, as Content-Type follows from json. If
+// name is empty, value is the implied HTTP method. A header that the job file states takes precedence; if its value is
+// empty, the header is not sent at all.
+func (r *reader) addImpliedHeader(name, value string) {
 	r.implied = append(r.implied, load.Header{Name: name, Value: value})
 }
 
-// complete adds the headers and the method that the keys of a request imply. path is the path of the request's workflow
-// in the job file.
-func (r *reader) complete(path string, t *load.Target) {
+// addImplied adds the headers and the method that the keys of a request imply. path is the path of the request's
+// workflow in the job file.
+func (r *reader) addImplied(path string, t *load.Target) {
 	for _, h := range r.implied {
 		if h.Name == "" {
 			if !r.has(path + ".http.method") {
@@ -77,7 +77,7 @@ func (r *reader) complete(path string, t *load.Target) {
 const usualRedirects = 10
 
 // body reads the body of a request.
-func (r *reader) body(path string, n yamlfile.Node, to content) (err error) {
+func (r *reader) body(path string, n yamlfile.Node, to bodyContent) (err error) {
 	if len(to.target.Body)+len(to.target.Uploads) > 0 {
 		return n.Errorf(path, "there is another body: write one of body, json, form, multipart and body_file")
 	}
@@ -97,15 +97,15 @@ func (r *reader) body(path string, n yamlfile.Node, to content) (err error) {
 			return n.Errorf(path, "must be the path of a file")
 		}
 		kind = typeOf(text)
-		err = r.sendFile(path, n, text, load.MaxBody, bodyOf{to.target})
+		err = r.sendFile(path, n, text, load.MaxBody, bodyWriter{to.target})
 	}
-	r.imply("", http.MethodPost)
-	r.imply("Content-Type", kind)
+	r.addImpliedHeader("", http.MethodPost)
+	r.addImpliedHeader("Content-Type", kind)
 	return err
 }
 
-// literalUnlessText escapes each "${" in a binary file, such as a picture, so that it is not read as a placeholder.
-func literalUnlessText(data []byte) []byte {
+// escapeIfBinary escapes each "${" in a binary file, such as a picture, so that it is not read as a placeholder.
+func escapeIfBinary(data []byte) []byte {
 	if utf8.Valid(data) {
 		return data
 	}
@@ -173,21 +173,21 @@ func (r *reader) authorize(text string, to credentials) error {
 		return errors.New("must be USER:PASSWORD")
 	}
 	// Credentials with a value that is not known yet are encoded when they are sent: see load.Target.Fill.
-	isLater := func(found string) bool { return !r.environment.is(found[len("${"):]) }
+	isLater := func(found string) bool { return !r.environment.isVariable(found[len("${"):]) }
 	if to.scheme == "Basic" && !slices.ContainsFunc(placeholder.FindAllString(text, -1), isLater) {
-		inserted, secret, err := r.environment.insert(text)
+		inserted, secret, err := r.environment.expandVariables(text)
 		if err != nil {
 			return err
 		}
 		text = base64.StdEncoding.EncodeToString([]byte(inserted))
 		if secret {
-			text = r.environment.encoded(text)
+			text = r.environment.addDerivedSecret(text)
 		}
 	}
 	if slices.ContainsFunc(r.implied, func(h load.Header) bool { return h.Name == "Authorization" }) {
 		return errors.New("write one of basic and bearer")
 	}
-	r.imply("Authorization", to.scheme+" "+text)
+	r.addImpliedHeader("Authorization", to.scheme+" "+text)
 	return nil
 }
 
@@ -197,9 +197,9 @@ type conditions struct {
 	kind   load.CheckKind
 }
 
-// check reads the response checks of one kind. For JSON and header checks, n maps names to expected values. For other
-// kinds, n is a string or a list of strings.
-func (r *reader) check(path string, n yamlfile.Node, to conditions) error {
+// responseChecks reads the response checks of one kind. For JSON and header checks, n maps names to expected values.
+// For other kinds, n is a string or a list of strings.
+func (r *reader) responseChecks(path string, n yamlfile.Node, to conditions) error {
 	add := func(name, want string) {
 		to.target.Checks = append(to.target.Checks, load.Check{Kind: to.kind, Name: name, Want: want})
 	}

@@ -36,8 +36,8 @@ func newEnvironment() *environment { return &environment{lookup: os.LookupEnv} }
 
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// is reports whether a placeholder refers to an environment variable.
-func (e *environment) is(placeholder string) bool {
+// isVariable reports whether a placeholder refers to an environment variable.
+func (e *environment) isVariable(placeholder string) bool {
 	for _, prefix := range []string{ofEnvironment, ofSecrets} {
 		if strings.HasPrefix(placeholder, prefix) {
 			return !slices.Contains(e.names, strings.TrimSuffix(prefix, "."))
@@ -88,9 +88,9 @@ func (e *environment) secret(name string) (string, error) {
 	return value, nil
 }
 
-// encoded registers a text that is derived from a secret, such as a Base64 form, as a secret of its own, and returns
-// the placeholder for the text.
-func (e *environment) encoded(text string) string {
+// addDerivedSecret registers a text that is derived from a secret, such as a Base64 form, as a secret of its own, and
+// returns the placeholder for the text.
+func (e *environment) addDerivedSecret(text string) string {
 	isSame := func(s load.Value) bool { return s.Value == text }
 	// Reuse an equal secret: many steps may share it, and the number of a job's secrets is limited.
 	if i := slices.IndexFunc(e.secrets, isSame); i >= 0 {
@@ -101,11 +101,11 @@ func (e *environment) encoded(text string) string {
 	return "${" + name + "}"
 }
 
-// insert replaces the variables in a text that is not a part of a request.
-func (e *environment) insert(text string) (out string, secret bool, err error) {
+// expandVariables replaces the variables in a text that is not a part of a request.
+func (e *environment) expandVariables(text string) (out string, secret bool, err error) {
 	out = placeholder.ReplaceAllStringFunc(text, func(found string) string {
 		inside := found[len("${") : len(found)-1]
-		if !e.is(inside) {
+		if !e.isVariable(inside) {
 			return found
 		}
 		value, isSecret, wrong := e.value(inside)
@@ -133,16 +133,16 @@ func (e *environment) fill(at string, t *load.Target) (err error) {
 			return value, !secret && wrong == nil
 		}
 	}
-	t.URL = load.Target{URL: t.URL}.FillKnown(e.is, find("url")).URL
+	t.URL = load.Target{URL: t.URL}.FillKnown(e.isVariable, find("url")).URL
 	if len(t.Headers) > 0 {
-		t.Headers = load.Target{Headers: t.Headers}.FillKnown(e.is, find("headers")).Headers
+		t.Headers = load.Target{Headers: t.Headers}.FillKnown(e.isVariable, find("headers")).Headers
 	}
 	body := load.Target{Headers: t.Headers, Body: t.Body, Uploads: t.Uploads, TypedBody: t.TypedBody}
-	body = body.FillKnown(e.is, find("body"))
+	body = body.FillKnown(e.isVariable, find("body"))
 	t.Body, t.Uploads = body.Body, body.Uploads
 	for _, name := range t.IterationPlaceholders() {
 		// Still there only if |number has failed.
-		if err == nil && e.is(name) && strings.HasPrefix(name, ofEnvironment) {
+		if err == nil && e.isVariable(name) && strings.HasPrefix(name, ofEnvironment) {
 			err = &jobspec.Error{Field: at + ".http", Text: "${" + name + "|number}: must be a number, like 7 or 12.50"}
 		}
 	}
@@ -188,7 +188,7 @@ func (e *environment) insertAll(root yamlfile.Node) error {
 		if !strings.Contains(text, "${") || inRequest.MatchString(path) {
 			return text, nil
 		}
-		out, secret, err := e.insert(text)
+		out, secret, err := e.expandVariables(text)
 		switch {
 		case err != nil:
 			return "", n.Errorf(path, "%v", err)

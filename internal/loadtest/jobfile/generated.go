@@ -12,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// generate prepares a workflow whose requests use generated values, such as ${uuid()}, which are different in each
-// iteration. Package jobspec validates their names, together with all other placeholders.
-func (j *Job) generate(w *protocol.WorkflowSpec) {
+// prepareGenerated prepares a workflow whose requests use generated values, such as ${uuid()}, which are different in
+// each iteration. Package jobspec validates their names, together with all other placeholders.
+func (j *Job) prepareGenerated(w *protocol.WorkflowSpec) {
 	if strings.HasPrefix(w.Engine, load.FunctionPrefix) {
 		return
 	}

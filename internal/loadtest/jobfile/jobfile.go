@@ -34,8 +34,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// Builtin is the name of the target that windtunnel starts itself.
-const Builtin = "builtin"
+// BuiltinTarget is the name of the target that windtunnel starts itself.
+const BuiltinTarget = "builtin"
 
 // Job is a valid job file.
 type Job struct {
@@ -198,12 +198,12 @@ func parse(name string, data []byte, loadless bool) (*Job, error) {
 
 // complete adds the target to the URLs, and validates the job as a gate will. The error is a *jobspec.Error.
 func (j *Job) complete(loadless bool) error {
-	j.Builtin = strings.EqualFold(j.target, Builtin)
+	j.Builtin = strings.EqualFold(j.target, BuiltinTarget)
 	if j.target != "" && !j.Builtin {
 		base := load.Target{Method: "GET", URL: j.target, Timeout: time.Second}
 		var field *load.FieldError
 		if err := base.Validate(); errors.As(err, &field) {
-			return &jobspec.Error{Field: "target", Text: field.Value + ": must be " + field.Want + ", or " + Builtin}
+			return &jobspec.Error{Field: "target", Text: field.Value + ": must be " + field.Want + ", or " + BuiltinTarget}
 		}
 	}
 	for i := range j.Spec.Workflows {
@@ -218,7 +218,7 @@ func (j *Job) complete(loadless bool) error {
 			w.Engine = steps.Name // this engine keeps each user's cookies
 		}
 		t := &w.Target
-		j.generate(w)
+		j.prepareGenerated(w)
 		if err := j.completeUsers(workflowAt(i), w); err != nil {
 			return err
 		}
@@ -238,7 +238,7 @@ func (j *Job) complete(loadless bool) error {
 			Field: "thresholds.send_lag_p99", Text: jobspec.FormatDuration(lag) + ": must be 1ms to 1h",
 		}
 	}
-	spec := j.WithTarget(Builtin)
+	spec := j.WithTarget(BuiltinTarget)
 	validate := jobspec.Validate
 	if loadless {
 		validate = validateJourneys

@@ -16,7 +16,7 @@ import (
 // multipart sets the body of the request t to a multipart form, and returns the content type. n maps field names to a
 // part or a list of parts. n may also be a list of such mappings, in which a name can recur after other names.
 func (r *reader) multipart(path string, n yamlfile.Node, t *load.Target) (kind string, err error) {
-	body := bodyOf{t}
+	body := bodyWriter{t}
 	to := multipart.NewWriter(body)
 	boundary := to.Boundary()
 	groups, isList := n.Items()
@@ -69,7 +69,7 @@ const partForm = "must be a text, or {file: PATH} or {text: TEXT} with name and 
 
 // part writes a part of a form. n is a plain text, {file: PATH} or {text: TEXT}. The two mappings may also have the
 // keys name and type, for the part's file name and content type.
-func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.Writer, body bodyOf) error {
+func (r *reader) part(path string, n yamlfile.Node, field string, to *multipart.Writer, body bodyWriter) error {
 	text, isText := n.Text()
 	if !isText && !n.IsMapping() {
 		return n.Errorf(path, partForm)
@@ -117,7 +117,7 @@ func (r *reader) completePart(path string, n yamlfile.Node, keys map[string]stri
 	if isText {
 		return nil
 	}
-	file, _, err := r.environment.insert(keys["file"])
+	file, _, err := r.environment.expandVariables(keys["file"])
 	if err != nil {
 		return n.Errorf(join(path, "file"), "%v", err)
 	}

@@ -1,8 +1,8 @@
 package jobfile
 
-// otherKeys maps keys of other load-test tools, and windtunnel's keys in a wrong place, to a hint on what to write
+// hintsForKeys maps keys of other load-test tools, and windtunnel's keys in a wrong place, to a hint on what to write
 // instead. The map's keys are in lower case, without separators.
-var otherKeys = map[string]string{
+var hintsForKeys = map[string]string{
 	"vus": "write users", "concurrency": "write users", "scenarios": "write workflows, a list",
 	"executor":        "leave it out: write users and duration, users and iterations, rate and duration, or stages",
 	"preallocatedvus": neededUsers, "maxvus": neededUsers,
@@ -21,8 +21,8 @@ var otherKeys = map[string]string{
 // neededUsers is the hint for k6's keys that size the pool of virtual users for a rate.
 const neededUsers = "leave it out: a rate has as many requests in flight as it needs"
 
-// otherFigures maps the metrics of k6 to a hint on what to write instead.
-var otherFigures = map[string]string{
+// k6MetricHints maps the metrics of k6 to a hint on what to write instead.
+var k6MetricHints = map[string]string{
 	"http_req_duration": "p95 < 400ms", "http_req_failed": "error_rate < 1%", "http_reqs": "rate > 95%",
 	"checks": "success_rate > 99%", "iteration_duration": "iteration_p95 < 5s",
 }

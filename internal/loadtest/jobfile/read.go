@@ -51,8 +51,8 @@ func (r *reader) locate(err error) error {
 // read reads the YAML mapping n into to, by a table of its keys. at is the path of the mapping in the file.
 func read[T any](r *reader, at string, n yamlfile.Node, keys []key[T], to *T) error {
 	for _, k := range keys {
-		if k.def != "" && !k.byGate {
-			if err := setText(k.to(to), k.def); err != nil {
+		if k.def != "" && !k.gateDefault {
+			if err := setText(k.dest(to), k.def); err != nil {
 				return n.Errorf(join(at, k.name), "default %q: %v", k.def, err)
 			}
 		}
@@ -91,12 +91,12 @@ func readUnder[T any](r *reader, at, prefix string, n yamlfile.Node, keys []key[
 		case isGroup && p.Value.Empty():
 			continue
 		case isGroup && shorthandOf(name, keys) != nil && !p.Value.IsMapping():
-			err = r.set(path, p.Value, shorthandOf(name, keys).to(to))
+			err = r.set(path, p.Value, shorthandOf(name, keys).dest(to))
 		case isGroup:
 			r.nodes[path] = p.Value
 			err = readUnder(r, path, name+".", p.Value, keys, to)
 		default:
-			err = r.set(path, p.Value, keys[i].to(to))
+			err = r.set(path, p.Value, keys[i].dest(to))
 		}
 		if err != nil {
 			return err
@@ -154,7 +154,7 @@ func suggestion[T any](prefix, name string, keys []key[T]) string {
 			return "write it under " + group
 		}
 	}
-	if ours, known := otherKeys[plain(name)]; known && (prefix == "" || plain(name) == "query") {
+	if ours, known := hintsForKeys[plain(name)]; known && (prefix == "" || plain(name) == "query") {
 		return ours
 	}
 	return "must be one of " + strings.Join(here, ", ")
@@ -205,7 +205,7 @@ func (r *reader) set(path string, n yamlfile.Node, to any) error {
 		if err != nil {
 			return err
 		}
-		return r.join(path, n, all, to)
+		return r.unifyStageUnits(path, n, all, to)
 	case *users:
 		return r.users(path, n, to)
 	case *statuses:
@@ -225,10 +225,10 @@ func (r *reader) set(path string, n yamlfile.Node, to any) error {
 			*to = append(*to, load.Tag(tag))
 		}
 		return err
-	case content:
+	case bodyContent:
 		return r.body(path, n, to)
 	case conditions:
-		return r.check(path, n, to)
+		return r.responseChecks(path, n, to)
 	}
 	if !isText {
 		return n.Errorf(path, "must be one value")
@@ -246,9 +246,9 @@ func (r *reader) workflows(path string, n yamlfile.Node, to *[]protocol.Workflow
 		if err == nil {
 			err = r.checkLoad(len(*to), path, item, &w)
 		}
-		r.complete(path, &w.Target)
+		r.addImplied(path, &w.Target)
 		if err == nil {
-			err = r.iterate(path, &w)
+			err = r.readIteration(path, &w)
 		}
 		*to = append(*to, w.WorkflowSpec)
 		return err
@@ -268,7 +268,7 @@ func (r *reader) setScalar(path string, n yamlfile.Node, text string, to any) (e
 		var accepts bool
 		accepts, err = parseBool(text)
 		if accepts {
-			r.imply("Accept-Encoding", "gzip, deflate, br, zstd")
+			r.addImpliedHeader("Accept-Encoding", "gzip, deflate, br, zstd")
 		}
 	default:
 		err = setText(to, text)

@@ -97,7 +97,7 @@ func (r Request) Job() (*Job, error) {
 		}
 	}
 	target.Headers, target.Body = headers, body
-	job.generate(&job.Spec.Workflows[0])
+	job.prepareGenerated(&job.Spec.Workflows[0])
 	environment := newEnvironment()
 	environment.secrets = target.Secrets
 	if err := environment.fillAll(job.Spec.Workflows); err != nil {
@@ -147,7 +147,7 @@ func (r Request) body() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("-d: %w", err)
 	}
-	return literalUnlessText(data), nil
+	return escapeIfBinary(data), nil
 }
 
 func contentType(body []byte) string {

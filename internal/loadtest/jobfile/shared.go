@@ -22,8 +22,8 @@ func sharedKeys() (keys []key[Job]) {
 			continue
 		}
 		shared := key[Job]{
-			name: k.name, to: func(j *Job) any { return k.to(&j.shared) }, example: k.example, bounds: k.bounds,
-			without: "each workflow has its own", text: "as in a workflow, with the rate or users above",
+			name: k.name, dest: func(j *Job) any { return k.dest(&j.shared) }, example: k.example, bounds: k.bounds,
+			ifAbsent: "each workflow has its own", text: "as in a workflow, with the rate or users above",
 		}
 		switch k.name {
 		case "rate", "stages", "users":

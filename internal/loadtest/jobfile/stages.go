@@ -178,8 +178,8 @@ func (r *reader) target(
 	return s, nil
 }
 
-// join gives the stages a common unit of time, so that their counts are whole numbers.
-func (r *reader) join(path string, n yamlfile.Node, all []stage, to *stages) error {
+// unifyStageUnits gives the stages a common unit of time, so that their counts are whole numbers.
+func (r *reader) unifyStageUnits(path string, n yamlfile.Node, all []stage, to *stages) error {
 	per := uint64(time.Second)
 	for i, s := range all {
 		for _, rate := range []load.Rate{s.from, s.to} {

@@ -25,7 +25,7 @@ func describe[T any](keys []key[T]) []row {
 	all := make([]row, len(keys))
 	for i, k := range keys {
 		all[i] = row{
-			name: k.name, kind: kindOf(k.to(new(T))), example: k.example, def: k.def, without: k.without,
+			name: k.name, kind: kindOf(k.dest(new(T))), example: k.example, def: k.def, without: k.ifAbsent,
 			bounds: k.bounds, text: k.text, required: k.required, usual: k.usual || k.required,
 		}
 	}
@@ -39,7 +39,7 @@ func kindOf(to any) string {
 		return "text"
 	case *fileContent, *path:
 		return "path"
-	case content:
+	case bodyContent:
 		return [...]string{"any value", "names with texts", "names with texts or files", "path"}[to.form]
 	case credentials:
 		return "text"

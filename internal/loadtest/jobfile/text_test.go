@@ -94,7 +94,7 @@ func TestTemplateIsAValidJobFile(t *testing.T) {
 	all = instead.ReplaceAllString(first, "") + "checks:" + checks
 	all = strings.Replace(all, "function:", "# function:", 1) // instead of steps
 	all += "  - {name: login, rate: 1/s, duration: 1s}\n"
-	job, err := Parse(besideFiles(t), []byte(all))
+	job, err := Parse(pathBesideExampleFiles(t), []byte(all))
 	require.NoError(t, err, all)
 	require.Equal(t, []string{"login"}, job.Spec.Workflows[0].After)
 }
@@ -129,7 +129,7 @@ func TestExamplesAndBoundsMatchTheReader(t *testing.T) {
 // builds a job file around the lines of a mapping.
 func checkKeys[T any](t *testing.T, keys []key[T], at string, file func(lines string) string) {
 	t.Helper()
-	name := besideFiles(t)
+	name := pathBesideExampleFiles(t)
 	bounds := regexp.MustCompile(`^(\S+) to (\S+)$`)
 	for _, k := range keys {
 		// parse parses a mapping that has this key and the required keys.
@@ -158,7 +158,7 @@ func checkKeys[T any](t *testing.T, keys []key[T], at string, file func(lines st
 		if found := bounds.FindStringSubmatch(k.bounds); found != nil {
 			require.NoError(t, parse(found[1]), k.name)
 			require.NoError(t, parse(found[2]), k.name)
-			for _, value := range beyond(t, k.to(new(T)), found[1], found[2]) {
+			for _, value := range beyond(t, k.dest(new(T)), found[1], found[2]) {
 				var mistake *Error
 				require.ErrorAs(t, parse(value), &mistake, "%s: %s", k.name, value)
 				require.Equal(t, at+k.name, mistake.Key)
@@ -167,8 +167,8 @@ func checkKeys[T any](t *testing.T, keys []key[T], at string, file func(lines st
 	}
 }
 
-// besideFiles returns the name of a job file in a directory that has the files of the examples.
-func besideFiles(t *testing.T) string {
+// pathBesideExampleFiles returns the name of a job file in a directory that has the files of the examples.
+func pathBesideExampleFiles(t *testing.T) string {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(nil)
 	require.NoError(t, err)

@@ -13,12 +13,12 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/yamlfile"
 )
 
-// bodyOf is an io.Writer that appends to the body of a target, which is the request that a workflow sends.
-type bodyOf struct{ *load.Target }
+// bodyWriter is an io.Writer that appends to the body of a target, which is the request that a workflow sends.
+type bodyWriter struct{ *load.Target }
 
 // texts returns the parts of the body that are sent with the job: the text before the first uploaded file, and the text
 // after each such file.
-func (b bodyOf) texts() []*[]byte {
+func (b bodyWriter) texts() []*[]byte {
 	all := []*[]byte{&b.Body}
 	for i := range b.Uploads {
 		all = append(all, &b.Uploads[i].After)
@@ -27,7 +27,7 @@ func (b bodyOf) texts() []*[]byte {
 }
 
 // Write implements io.Writer.
-func (b bodyOf) Write(text []byte) (int, error) {
+func (b bodyWriter) Write(text []byte) (int, error) {
 	last := b.texts()[len(b.Uploads)]
 	*last = append(*last, text...)
 	return len(text), nil
@@ -35,7 +35,7 @@ func (b bodyOf) Write(text []byte) (int, error) {
 
 // sendFile appends a file to a body. If the job would then carry more than limit bytes of that body, the job carries
 // only a reference, and the workers read the file themselves.
-func (r *reader) sendFile(path string, n yamlfile.Node, name string, limit int, to bodyOf) error {
+func (r *reader) sendFile(path string, n yamlfile.Node, name string, limit int, to bodyWriter) error {
 	at := name
 	if !filepath.IsAbs(name) {
 		at = filepath.Join(r.folder, name)
@@ -51,7 +51,7 @@ func (r *reader) sendFile(path string, n yamlfile.Node, name string, limit int, 
 		limit -= len(*text)
 	}
 	if len(upload.Content) <= limit {
-		if text := literalUnlessText(upload.Content); len(text) <= limit {
+		if text := escapeIfBinary(upload.Content); len(text) <= limit {
 			_, err := to.Write(text)
 			return err
 		}

@@ -26,7 +26,7 @@ func Fold(text string, width int) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		margin := min(len(line)-len(strings.TrimLeft(line, " ")), 4)
-		for indent := strings.Repeat(" ", margin+4); columns(strings.TrimSuffix(line, "\n")) > width; {
+		for indent := strings.Repeat(" ", margin+4); displayWidth(strings.TrimSuffix(line, "\n")) > width; {
 			at := breakAt(line, width, len(indent))
 			if at < 0 {
 				break
@@ -44,7 +44,7 @@ func Fold(text string, width int) string {
 func breakAt(line string, width, indent int) int {
 	begin := len(line) - len(strings.TrimLeft(line, " "))
 	fits := cut(line, width+1)
-	if gap := strings.LastIndex(fits, "  "); gap > begin && columns(fits[:gap]) > width/2 {
+	if gap := strings.LastIndex(fits, "  "); gap > begin && displayWidth(fits[:gap]) > width/2 {
 		return gap
 	}
 	if space := strings.LastIndexByte(fits, ' '); space > max(begin, indent) {

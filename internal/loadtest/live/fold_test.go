@@ -32,7 +32,7 @@ func TestFoldKeepsEveryWordAndFitsTheTerminal(t *testing.T) {
 		folded := Fold(text, width)
 		require.Equal(t, strings.Fields(text), strings.Fields(folded))
 		for line := range strings.SplitSeq(folded, "\n") {
-			require.LessOrEqual(t, columns(line), width, folded)
+			require.LessOrEqual(t, displayWidth(line), width, folded)
 		}
 	})
 }

@@ -141,7 +141,7 @@ func (s *Screen) redraw(print func() error) error {
 // rows returns how many terminal rows the drawn lines take. If the terminal has become narrower, it has wrapped them.
 func (s *Screen) rows(width int) (rows int) {
 	for _, line := range s.drawn {
-		rows += max(1, (columns(line)+width-1)/width)
+		rows += max(1, (displayWidth(line)+width-1)/width)
 	}
 	return rows
 }

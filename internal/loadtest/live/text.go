@@ -25,8 +25,8 @@ func paint(colour, text string) string {
 	return "\x1b[" + colour + "m" + text + "\x1b[0m"
 }
 
-// plain removes the colours of a line.
-func plain(line string) string {
+// withoutColours removes the colours of a line.
+func withoutColours(line string) string {
 	var out strings.Builder
 	for {
 		start := strings.Index(line, "\x1b[")
@@ -38,9 +38,9 @@ func plain(line string) string {
 	}
 }
 
-// columns returns how wide a line is on the terminal.
-func columns(line string) (n int) {
-	for _, r := range plain(line) {
+// displayWidth returns how wide a line is on the terminal.
+func displayWidth(line string) (n int) {
+	for _, r := range withoutColours(line) {
 		n += columnsOf(r)
 	}
 	return n
@@ -57,8 +57,8 @@ func columnsOf(r rune) int {
 	return 1
 }
 
-// text returns a user's text without characters that could control the terminal, at most limit columns wide.
-func text(s string, limit int) string {
+// safeText returns a user's text without characters that could control the terminal, at most limit columns wide.
+func safeText(s string, limit int) string {
 	var out strings.Builder
 	used := 0
 	for _, r := range s {
@@ -87,7 +87,7 @@ func cut(s string, limit int) string {
 }
 
 // padded returns text with spaces up to a width.
-func padded(s string, to int) string { return s + strings.Repeat(" ", max(0, to-columns(s))) }
+func padded(s string, to int) string { return s + strings.Repeat(" ", max(0, to-displayWidth(s))) }
 
 // leftPadded returns text after spaces, up to a width.
-func leftPadded(s string, to int) string { return strings.Repeat(" ", max(0, to-columns(s))) + s }
+func leftPadded(s string, to int) string { return strings.Repeat(" ", max(0, to-displayWidth(s))) + s }

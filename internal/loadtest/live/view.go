@@ -51,7 +51,7 @@ func (v *View) Lines(width, height int, colour bool) []string {
 	}
 	for i, line := range lines {
 		if !colour {
-			line = plain(line)
+			line = withoutColours(line)
 		}
 		lines[i] = line
 	}
@@ -74,10 +74,10 @@ func (v *View) headline(width int) string {
 		state, colour = fmt.Sprintf("no response from the gate for %v", v.Silence.Round(time.Second)), yellow
 	}
 	end := fmt.Sprintf("%s  %v", state, v.Elapsed.Round(time.Second))
-	if columns(end)+4 > width {
-		return paint(colour, text(end, width))
+	if displayWidth(end)+4 > width {
+		return paint(colour, safeText(end, width))
 	}
-	name := text(v.Name, width-columns(end)-2)
+	name := safeText(v.Name, width-displayWidth(end)-2)
 	return paint(bold, name) + "  " + paint(colour, end)
 }
 
@@ -92,15 +92,15 @@ func (v *View) progress(width int) string {
 		return ""
 	}
 	if outcome.Paused(v.Status) { // nothing more is planned, but the job is not at its end
-		return text(fmt.Sprintf("%d requests sent before the pause", t.Sent()), width)
+		return safeText(fmt.Sprintf("%d requests sent before the pause", t.Sent()), width)
 	}
 	if planned == 0 { // not known in a closed model
-		return text(outcome.Sent(v.Status)+" requests sent; how many there will be depends on the responses", width)
+		return safeText(outcome.Sent(v.Status)+" requests sent; how many there will be depends on the responses", width)
 	}
 	done := t.Sent() + t.NotSentTotal()
 	share := float64(done) / float64(max(1, planned))
 	note := fmt.Sprintf("  %.0f %%  %s", 100*min(share, 1), outcome.Sent(v.Status))
-	size := width - columns(note)
+	size := width - displayWidth(note)
 	filled := min(int(share*float64(size)+0.5), size)
 	return paint(cyan, strings.Repeat("█", filled)) + paint(faint, strings.Repeat("░", size-filled)) + note
 }
@@ -142,8 +142,8 @@ func (v *View) rates(points []series.Point, width int) []string {
 	}
 	size := min(max(10, width-labelSize-32), width-labelSize-10)
 	var causes []string
-	if columns(problems) > width-labelSize-size-2 { // the problems need a line of their own
-		causes = []string{padded("", labelSize) + paint(colour, text(problems, width-labelSize))}
+	if displayWidth(problems) > width-labelSize-size-2 { // the problems need a line of their own
+		causes = []string{padded("", labelSize) + paint(colour, safeText(problems, width-labelSize))}
 		problems = fmt.Sprint(t.Errors() + t.NotSentTotal())
 	}
 	return append([]string{
@@ -235,7 +235,7 @@ func (v *View) table(title string, lines []series.Line, width int) []string {
 	}
 	name := 8
 	for _, l := range lines {
-		name = max(name, min(columns(text(l.Name, room)), room))
+		name = max(name, min(displayWidth(safeText(l.Name, room)), room))
 	}
 	out := []string{paint(faint, padded(title, max(name, len(title)))+fmt.Sprintf("%10s%10s%11s%11s", "sent", "errors",
 		"p50 now", "p99 now"))}
@@ -256,7 +256,7 @@ func (v *View) table(title string, lines []series.Line, width int) []string {
 		if counts.Failed > 0 {
 			errors = paint(red, errors)
 		}
-		out = append(out, padded(text(l.Name, name), name)+fmt.Sprintf("%10d%s%11s%11s", counts.OK, errors, p50, p99))
+		out = append(out, padded(safeText(l.Name, name), name)+fmt.Sprintf("%10d%s%11s%11s", counts.OK, errors, p50, p99))
 	}
 	return out
 }

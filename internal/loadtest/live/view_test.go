@@ -68,7 +68,7 @@ func TestViewFitsEverySize(t *testing.T) {
 				lines := v.Lines(width, height, colour)
 				require.LessOrEqual(t, len(lines), max(1, height-1))
 				for _, line := range lines {
-					require.Less(t, columns(line), max(width, 2), "%d x %d: %q", width, height, line)
+					require.Less(t, displayWidth(line), max(width, 2), "%d x %d: %q", width, height, line)
 				}
 			}
 		}

@@ -118,8 +118,8 @@ func (m tagged) counter(n uint64, labels ...string) prometheus.Metric {
 	return prometheus.MustNewConstMetric(m.Desc, prometheus.CounterValue, float64(n), inUTF8(labels)...)
 }
 
-// outcomes emits a counter for each outcome, which is the last label.
-func (m tagged) outcomes(n *stats.Counts, emit func(prometheus.Metric), labels ...string) {
+// emitOutcomes emits a counter for each outcome, which is the last label.
+func (m tagged) emitOutcomes(n *stats.Counts, emit func(prometheus.Metric), labels ...string) {
 	for outcome, count := range map[string]uint64{
 		"ok": n.OK, "failed": n.Failed, "unknown": n.Unknown, "interrupted": n.Interrupted,
 		"not_sent": n.NotSentTotal(),

@@ -75,7 +75,7 @@ func gateMetrics(g *gate.Gate) func(emit func(prometheus.Metric)) {
 		for i := range reports {
 			jobMetrics(&reports[i], emit)
 		}
-		partMetrics(reports, emit)
+		workflowAndStepMetrics(reports, emit)
 		states := g.States()
 		for state := protocol.JobSubmitted; state.Known(); state++ { // a state without jobs is 0, not missing
 			emit(jobs.gauge(float64(states[state]), strings.ToLower(state.String())))
@@ -97,8 +97,8 @@ func gateMetrics(g *gate.Gate) func(emit func(prometheus.Metric)) {
 func jobMetrics(j *gate.JobReport, emit func(prometheus.Metric)) {
 	t, _, planned := j.Status.InRequests()
 	id, name := j.Status.Job, j.Name
-	jobRequests.with(nil).outcomes(&t, emit, id, name) // with(nil): no labels for tags
-	if planned > 0 {                                   // 0 means unknown: the number depends on the target's responses
+	jobRequests.with(nil).emitOutcomes(&t, emit, id, name) // with(nil): no labels for tags
+	if planned > 0 {                                       // 0 means unknown: the number depends on the target's responses
 		emit(jobPlanned.gauge(float64(planned), id, name))
 	}
 	if j.Status.Requests != nil {

@@ -23,8 +23,8 @@ type part struct {
 	sketch          *stats.Sketch
 }
 
-// partMetrics emits the metrics of workflows and steps, of the newest jobs first.
-func partMetrics(jobs []gate.JobReport, emit func(prometheus.Metric)) {
+// workflowAndStepMetrics emits the metrics of workflows and steps, of the newest jobs first.
+func workflowAndStepMetrics(jobs []gate.JobReport, emit func(prometheus.Metric)) {
 	var all []part
 	for i := range slices.Backward(jobs) {
 		for w := range jobs[i].Workflows {
@@ -33,7 +33,7 @@ func partMetrics(jobs []gate.JobReport, emit func(prometheus.Metric)) {
 	}
 	for i := range all[:min(len(all), maxParts)] {
 		p := &all[i]
-		p.requests.outcomes(&p.counts, emit, p.labels...)
+		p.requests.emitOutcomes(&p.counts, emit, p.labels...)
 		emit(p.times.histogram(p.sketch, p.labels...))
 	}
 	emit(partsLeftOut.gauge(float64(max(0, len(all)-maxParts))))

@@ -19,7 +19,7 @@ import (
 // scrapeParts returns the Prometheus metrics for the parts of jobs: their workflows and steps.
 func scrapeParts(t *testing.T, jobs ...gate.JobReport) string {
 	answer := httptest.NewRecorder()
-	Handler(Node{name: "g", collect: func(emit func(prometheus.Metric)) { partMetrics(jobs, emit) }}).
+	Handler(Node{name: "g", collect: func(emit func(prometheus.Metric)) { workflowAndStepMetrics(jobs, emit) }}).
 		ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	require.Equal(t, http.StatusOK, answer.Code, answer.Body)
 	return answer.Body.String()

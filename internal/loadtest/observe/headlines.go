@@ -29,13 +29,13 @@ type Headlines struct {
 
 // row is what is known of a job.
 type row struct {
-	headline *results.Headline // nil until a reading has succeeded
-	reading  chan struct{}     // closed when the last reading has ended
-	busy     bool              // that reading has not ended
-	keep     time.Time         // until when headline is current
-	final    bool              // headline is current for ever
-	asked    time.Time         // when a caller last asked for the headline
-	polls    polls             // the history of the job's status, which tells whether it is current
+	headline   *results.Headline // nil until a reading has succeeded
+	reading    chan struct{}     // closed when the last reading has ended
+	busy       bool              // that reading has not ended
+	validUntil time.Time         // until when headline is current
+	final      bool              // headline is current for ever
+	asked      time.Time         // when a caller last asked for the headline
+	polls      polls             // the history of the job's status, which tells whether it is current
 }
 
 // NewHeadlines returns a reader of headlines. Nothing else may follow jobs with the client.
@@ -73,7 +73,7 @@ func (h *Headlines) startReadings(jobs []string) (readings []chan struct{}) {
 			h.rows[job] = &row{}
 		}
 		r := h.rows[job]
-		if !r.busy && !r.final && !now.Before(r.keep) {
+		if !r.busy && !r.final && !now.Before(r.validUntil) {
 			r.reading, r.busy = make(chan struct{}), true
 			go h.read(job, r)
 		}
@@ -99,11 +99,11 @@ func (h *Headlines) read(job string, r *row) {
 	case err != nil:
 		r.headline = nil // Old figures would look current.
 	case d.Live != nil:
-		r.polls.take(time.Now(), status, nil, status)
+		r.polls.record(time.Now(), status, nil, status)
 		d.Live.Stale = r.polls.staleness(time.Now(), 0, jobOf(h.gate, status).criteria.Recording.Window)
 		r.headline = new(d.Headline())
 	default:
-		r.headline, r.final, r.keep = new(d.Headline()), d.Complete, time.Now().Add(rereadAfter)
+		r.headline, r.final, r.validUntil = new(d.Headline()), d.Complete, time.Now().Add(rereadAfter)
 	}
 	r.busy = false
 	close(r.reading)

@@ -38,10 +38,10 @@ type Job struct {
 	// no verdict.
 	Unjudged error
 
-	gate     *client.Client
-	session  *client.Session
-	criteria criteria.Criteria
-	course   *series.Recorder // records the job's time series
+	gate       *client.Client
+	session    *client.Session
+	criteria   criteria.Criteria
+	timeSeries *series.Recorder // records the job's time series
 
 	mu    sync.Mutex // guards polls
 	polls polls      // what the polls of the gate have shown so far
@@ -49,7 +49,7 @@ type Job struct {
 
 // Watch returns the job of a session that already records its time series in course.
 func Watch(gate *client.Client, s *client.Session, c criteria.Criteria, course *series.Recorder) *Job {
-	return &Job{gate: gate, session: s, criteria: c, course: course}
+	return &Job{gate: gate, session: s, criteria: c, timeSeries: course}
 }
 
 // Attach begins to follow a job, given a status with its criteria. The client must have no session of the job. While
@@ -57,7 +57,7 @@ func Watch(gate *client.Client, s *client.Session, c criteria.Criteria, course *
 func Attach(gate *client.Client, status protocol.JobStatus) (j *Job, err error) {
 	j = jobOf(gate, status)
 	j.session = gate.AttachWith(status.Job, 0, func(s *client.Session) {
-		_, err = s.Subscribe("series", j.course.Callbacks())
+		_, err = s.Subscribe("series", j.timeSeries.Callbacks())
 	})
 	if err != nil {
 		j.Close()
@@ -68,11 +68,11 @@ func Attach(gate *client.Client, status protocol.JobStatus) (j *Job, err error) 
 
 // jobOf returns a job without a session.
 func jobOf(gate *client.Client, status protocol.JobStatus) *Job {
-	c, err := criteria.OfFollowed(status, nil, jobfile.ThresholdsOf)
+	c, err := criteria.OfFollowedJob(status, nil, jobfile.ThresholdsOf)
 	if err != nil {
 		c = criteria.Criteria{}
 	}
-	return &Job{Unjudged: err, gate: gate, criteria: c, course: series.New(c.Recording), polls: polls{status: status}}
+	return &Job{Unjudged: err, gate: gate, criteria: c, timeSeries: series.New(c.Recording), polls: polls{status: status}}
 }
 
 // Close stops following the job.
@@ -84,7 +84,7 @@ func (j *Job) Wait(ctx context.Context) error {
 		return err
 	}
 	select {
-	case <-j.course.Ended():
+	case <-j.timeSeries.Ended():
 		return nil
 	case <-ctx.Done():
 		return errors.New("the time series of the job did not arrive")
@@ -98,7 +98,7 @@ const pollTimeout = 500 * time.Millisecond
 // document.
 func (j *Job) Document() *results.Document {
 	select {
-	case <-j.course.Ended():
+	case <-j.timeSeries.Ended():
 		return j.finalDocument()
 	default:
 	}
@@ -107,7 +107,7 @@ func (j *Job) Document() *results.Document {
 	status, err := j.gate.StatusWithIncident(ctx, j.session.Job()) // Pushed statuses lack the measured totals.
 	j.mu.Lock()
 	// The Books of a session are what it has accumulated from the gate's pushes.
-	j.polls.take(time.Now(), status, err, j.session.Books().Status)
+	j.polls.record(time.Now(), status, err, j.session.Books().Status)
 	known := j.polls
 	j.mu.Unlock()
 	d := j.liveDocument(j.session.ResultSoFar(), known.status)
@@ -118,7 +118,7 @@ func (j *Job) Document() *results.Document {
 
 func (j *Job) liveDocument(soFar protocol.JobResult, status protocol.JobStatus) *results.Document {
 	e := j.ending(outcome.WithStatus(soFar, status), status)
-	e.Thresholds = outcome.SoFar(j.criteria.Thresholds, j.course, status.Measured)
+	e.Thresholds = outcome.SoFar(j.criteria.Thresholds, j.timeSeries, status.Measured)
 	return e.LiveDocument()
 }
 
@@ -138,7 +138,7 @@ func (j *Job) finalDocument() *results.Document {
 // ending collects the job's result, status and time series, from which package outcome makes a document.
 func (j *Job) ending(r *protocol.JobResult, status protocol.JobStatus) *outcome.Ending {
 	e := &outcome.Ending{
-		Result: r, Status: status, Started: j.Started, Course: j.course, Windtunnel: version.String(),
+		Result: r, Status: status, Started: j.Started, Course: j.timeSeries, Windtunnel: version.String(),
 		Plan: j.criteria.Plan, WarmUp: j.criteria.Thresholds.WarmUp,
 	}
 	if j.Name != "" {

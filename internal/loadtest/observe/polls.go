@@ -21,8 +21,9 @@ type polls struct {
 	advanced  time.Time          // when the totals last changed, or the job was last seen not running
 }
 
-// take records a poll. pushed is the newest status that the session has received, which is used if the poll has failed.
-func (p *polls) take(now time.Time, status protocol.JobStatus, err error, pushed protocol.JobStatus) {
+// record records a poll. pushed is the newest status that the session has received, which is used if the poll has
+// failed.
+func (p *polls) record(now time.Time, status protocol.JobStatus, err error, pushed protocol.JobStatus) {
 	p.failure = err
 	switch {
 	case err == nil:

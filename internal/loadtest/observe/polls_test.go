@@ -41,7 +41,7 @@ func TestFiguresAreStaleWhenTheGateOrAllWorkersAreSilent(t *testing.T) {
 		{at: 92, status: fullDisk, want: "the gate has not written its ledger for 1m0s"},
 	} {
 		now := time.Unix(int64(poll.at), 0)
-		p.take(now, poll.status, poll.err, running(poll.pushed))
+		p.record(now, poll.status, poll.err, running(poll.pushed))
 		why := p.staleness(now, poll.silence*time.Second, time.Second/4)
 		require.Contains(t, why, poll.want, "at %d", poll.at)
 		require.Equal(t, poll.want == "", why == "", "at %d: %s", poll.at, why)

@@ -15,15 +15,16 @@ import (
 
 // refusal is why a collector has not accepted a report.
 type refusal struct {
-	text  string
-	again bool          // the collector may accept the report later
-	after time.Duration // the collector's Retry-After; 0 if it gave none
+	text      string
+	retryable bool          // the collector may accept the report later
+	after     time.Duration // the collector's Retry-After; 0 if it gave none
 }
 
 func (r *refusal) Error() string { return r.text }
 
-// read reads a collector's response. It returns the collector's warning about an accepted report, or a *refusal.
-func read(answer *http.Response, now time.Time) (warning string, err error) {
+// readResponse reads a collector's response. It returns the collector's warning about an accepted report, or a
+// *refusal.
+func readResponse(answer *http.Response, now time.Time) (warning string, err error) {
 	body, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // so that the connection can be used again
 	isMessage := strings.HasPrefix(answer.Header.Get("Content-Type"), "application/x-protobuf")
 	if answer.StatusCode/100 == 2 {
@@ -46,7 +47,7 @@ func read(answer *http.Response, now time.Time) (warning string, err error) {
 	r := &refusal{text: strings.TrimSpace(answer.Status + " " + shown(body))}
 	switch answer.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		r.again, r.after = true, retryAfter(answer.Header.Get("Retry-After"), now)
+		r.retryable, r.after = true, retryAfter(answer.Header.Get("Retry-After"), now)
 	}
 	return "", r
 }

@@ -7,8 +7,9 @@ import (
 
 const delta = metricspb.AggregationTemporality_AGGREGATION_TEMPORALITY_DELTA
 
-// since returns the difference between now and before, the state that the collector has. It omits unchanged series.
-func since(before, now []*metricspb.Metric) (all []*metricspb.Metric) {
+// deltaSince returns the difference between now and before, the state that the collector has. It omits unchanged
+// series.
+func deltaSince(before, now []*metricspb.Metric) (all []*metricspb.Metric) {
 	sums, histograms := map[string]*metricspb.NumberDataPoint{}, map[string]*metricspb.ExponentialHistogramDataPoint{}
 	for _, m := range before {
 		for _, p := range m.GetSum().GetDataPoints() {

@@ -88,15 +88,15 @@ func (e *Exporter) run() {
 			}
 			next = e.after(cmp.Or(pause, e.config.Interval))
 		case <-e.stop:
-			e.last()
+			e.sendFinal()
 			return
 		}
 	}
 }
 
-// last sends the final state. No later report can replace it, so it is retried for the duration of the request timeout,
-// and for longer if the collector responds with Retry-After.
-func (e *Exporter) last() {
+// sendFinal sends the final state. No later report can replace it, so it is retried for the duration of the request
+// timeout, and for longer if the collector responds with Retry-After.
+func (e *Exporter) sendFinal() {
 	pause, err := max(0, time.Until(e.busyUntil)), e.busy
 	for waited, limit := time.Duration(0), maxLast; ; {
 		waited += pause
@@ -137,7 +137,7 @@ func (e *Exporter) report() (pause time.Duration, err error) {
 	metrics := e.job.metrics(time.Now())
 	sent := metrics
 	if e.config.Delta {
-		sent = since(e.taken, metrics)
+		sent = deltaSince(e.taken, metrics)
 	}
 	if len(sent) == 0 {
 		return 0, nil
@@ -158,7 +158,7 @@ func (e *Exporter) report() (pause time.Duration, err error) {
 	switch {
 	case !errors.As(err, &refused): // no response
 		return backoff, err
-	case !refused.again:
+	case !refused.retryable:
 		return 0, err
 	case refused.after > 0:
 		e.busy, e.busyUntil = err, time.Now().Add(refused.after)
@@ -202,5 +202,5 @@ func (e *Exporter) send(metrics []*metricspb.Metric) (warning string, err error)
 		return "", err
 	}
 	defer answer.Body.Close()
-	return read(answer, time.Now())
+	return readResponse(answer, time.Now())
 }

@@ -197,7 +197,7 @@ func last(t *testing.T, url string, env ...string) (pauses []time.Duration, prob
 		now <- time.Time{}
 		return now
 	}
-	e.last()
+	e.sendFinal()
 	return pauses, problems
 }
 

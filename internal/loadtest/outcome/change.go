@@ -64,10 +64,10 @@ func (e *Ending) changedPlan() []results.Plan {
 		changes := slices.DeleteFunc(changesOf(e.Status.Changes), func(c results.Change) bool {
 			return !slices.Contains(c.Workflows, p.Workflow)
 		})
-		for _, c := range changes[:min(len(changes), maxStages)] {
+		for _, c := range changes[:min(len(changes), maxStagesShown)] {
 			p.Load += "; " + c.String()
 		}
-		if more := len(changes) - maxStages; more > 0 {
+		if more := len(changes) - maxStagesShown; more > 0 {
 			p.Load += fmt.Sprintf("; and %d more changes", more)
 		}
 		// A closed plan has a number of users instead of a rate, so its arrivals are not planned.

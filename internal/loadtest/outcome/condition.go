@@ -41,7 +41,7 @@ func ViolatedByInterim(
 			}
 			counted := series.MeasuredBy(totals)
 			newer := figuresOf(c, course, counted, t.WarmUp, func(of threshold.Part) figures {
-				return recent(of, counted)
+				return runningFigures(of, counted)
 			})
 			newer.Span = loadSoFar(c, totals) + spread
 			if newer.Span > max(spread, 0) {
@@ -49,7 +49,7 @@ func ViolatedByInterim(
 			}
 		}
 		if c.Abort && f.Span >= c.After { // After is how long the load must have run before an abort
-			if judged := f.judgeSoFar(c, &t); isCertain(&judged) {
+			if judged := f.judgeSoFar(c, &t); isViolation(&judged) {
 				return &judged
 			}
 		}
@@ -68,7 +68,7 @@ func SoFar(t threshold.Set, course *series.Recorder, totals *measured.Totals) (a
 // JudgeStep judges a condition for one step of a search for the highest rate; a step is a period at one rate. A request
 // that was sent more than tolerance late shows a stall of the load generator.
 func JudgeStep(c *threshold.Condition, measured *series.Measured, tolerance time.Duration) results.Threshold {
-	f := recent(c.Of, measured)
+	f := runningFigures(c.Of, measured)
 	if c.Iteration {
 		f = ofIterations(c.Of, measured)
 	}
@@ -88,12 +88,12 @@ func figuresSoFar(t threshold.Set, course *series.Recorder, totals *measured.Tot
 		// a rate needs windows: workers' totals end at different times
 		if counted == nil || c.Figure == threshold.PerSecond {
 			f = figuresOf(c, course, windowed, t.WarmUp, func(of threshold.Part) figures {
-				return recent(of, windowed)
+				return runningFigures(of, windowed)
 			})
 			f.Started = f.Counts.Started
 		} else {
 			f = figuresOf(c, course, counted, t.WarmUp, func(of threshold.Part) figures {
-				part := recent(of, counted)
+				part := runningFigures(of, counted)
 				part.waiting = totals.WaitingIn(of.Datacenter, of.Workflow, of.Step)
 				return part
 			})
@@ -124,19 +124,19 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 	if with := p; c.LimitsTime() && f.waiting.Count() > 0 {
 		with.Times = new(f.waiting.Clone())
 		with.Times.Merge(f.Times)
-		if judged := with.judge(noResources, causeStall); isCertain(&judged) {
+		if judged := with.judge(causeNoResources, causeStall); isViolation(&judged) {
 			judged.Seen, judged.InFlight, judged.Range.High = atLeast+judged.Seen, true, nil
 			return judged
 		}
 	}
-	if f.Counts.Sent()+f.Counts.NotSent[stats.NotStarted] == 0 && !f.pooled {
+	if f.Counts.Sent()+f.Counts.NotSent[stats.NotStarted] == 0 && !f.inOtherSteps {
 		return results.Threshold{
 			Name: c.Name, Limit: c.Bound, Crossed: true, Undecided: true, Seen: "nothing was measured yet",
 			Default: c.Default,
 		}
 	}
-	judged := p.judge(noResources, causeStall)
-	judged.Undecided = judged.Undecided || f.pooled
+	judged := p.judge(causeNoResources, causeStall)
+	judged.Undecided = judged.Undecided || f.inOtherSteps
 	return judged
 }
 
@@ -150,7 +150,7 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 func (p *part) judge(causes ...string) results.Threshold {
 	c := p.condition
 	out := results.Threshold{Name: c.Name, Limit: c.Bound, Crossed: true, Unmeasured: true, Default: c.Default}
-	if p.pooled {
+	if p.inOtherSteps {
 		out.Seen = fmt.Sprintf("not known: only the first %d steps are counted separately", stats.MaxSteps)
 		return out
 	}

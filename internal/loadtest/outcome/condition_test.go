@@ -16,10 +16,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// courseOf returns the time series of a job that lasts some seconds. In each second, both datacenters send ten requests
+// seriesOf returns the time series of a job that lasts some seconds. In each second, both datacenters send ten requests
 // for the workflow wf: nine take 10 ms in dc-a and 20 ms in dc-b, and one fails after 100 ms. In the first second, all
 // requests take a second.
-func courseOf(seconds int) *series.Recorder {
+func seriesOf(seconds int) *series.Recorder {
 	plan := load.Plan{Rate: load.PerSecond(20), Duration: time.Duration(seconds) * time.Second}
 	course := series.New(series.Config{
 		Window: time.Second, Plans: map[string]load.Plan{"wf": plan}, WarmUp: time.Second,
@@ -116,7 +116,7 @@ func TestConditionsOfAJob(t *testing.T) {
 		{"error_rate{step:none} < 2%", 0, true, "nothing was measured", ""},
 		{"rate{step:pay} > 1/s", 0, true, "0.6667/s", "33% below"},
 	} {
-		all := thresholdsOf(r, conditions(t, c.warmUp, c.text), courseOf(6))
+		all := thresholdsOf(r, conditions(t, c.warmUp, c.text), seriesOf(6))
 		got := all[len(all)-1]
 		require.Equal(t, c.text, got.Condition())
 		require.Equal(t, []any{c.crossed, c.seen, c.margin}, []any{got.Crossed, got.Seen, got.Margin}, c.text)
@@ -125,18 +125,18 @@ func TestConditionsOfAJob(t *testing.T) {
 
 func TestAConditionAbortsTheJobAfterItsTime(t *testing.T) {
 	at := conditions(t, time.Second, "error_rate < 5% or abort after 3s", "p99 < 1ms")
-	require.Nil(t, Violated(at, courseOf(3), nil))
+	require.Nil(t, Violated(at, seriesOf(3), nil))
 	require.Nil(t, Violated(at, series.New(series.Config{}), nil), "nothing is measured yet")
-	crossed := Violated(at, courseOf(4), nil)
+	crossed := Violated(at, seriesOf(4), nil)
 	require.NotNil(t, crossed)
 	require.Equal(t, "error_rate < 5%", crossed.Condition())
-	step := Violated(conditions(t, time.Second, "errors{step:login} < 5 or abort after 1s"), courseOf(4), nil)
+	step := Violated(conditions(t, time.Second, "errors{step:login} < 5 or abort after 1s"), seriesOf(4), nil)
 	require.NotNil(t, step)
 	require.Equal(t, "6", step.Seen)
 
 	r := result(protocol.JobCancelled)
 	r.Books.Sum.Applied.Failed = 0
-	e := Ending{Result: r, Course: courseOf(4), Aborted: crossed}
+	e := Ending{Result: r, Course: seriesOf(4), Aborted: crossed}
 	e.Judge(at)
 	require.Equal(t, exitcode.Failed, e.ExitCode(), "not cancelled by the user")
 	require.Contains(t, e.printed(false), "✗ error_rate < 5%  10%    (5 points above)")
@@ -164,7 +164,7 @@ func TestTheSummaryShowsStepsAndTraffic(t *testing.T) {
 
 // The rate of a running job comes from its time series, so totals that are ahead of the series do not raise it.
 func TestTheRateOfARunningJobDoesNotFollowItsNewerTotals(t *testing.T) {
-	e := Ending{Result: result(protocol.JobRunning), Course: courseOf(3)}
+	e := Ending{Result: result(protocol.JobRunning), Course: seriesOf(3)}
 	rate := e.Document().Rate
 	require.Positive(t, rate)
 	e.Result.Books.Sum.Applied.OK += 1000
@@ -173,7 +173,7 @@ func TestTheRateOfARunningJobDoesNotFollowItsNewerTotals(t *testing.T) {
 
 // The result includes the steps only once the job has ended.
 func TestStepsOfARunningJobAreShown(t *testing.T) {
-	steps := (&Ending{Result: result(protocol.JobRunning), Course: courseOf(3)}).Document().Workflows[0].Steps
+	steps := (&Ending{Result: result(protocol.JobRunning), Course: seriesOf(3)}).Document().Workflows[0].Steps
 	require.Len(t, steps, 1)
 	require.Equal(t, "login", steps[0].Name)
 	require.EqualValues(t, 60, steps[0].Requests, "with the warm-up")
@@ -192,7 +192,7 @@ func TestPlansAreDescribed(t *testing.T) {
 func TestLostLoadCountsWithAWarmUp(t *testing.T) {
 	r := result(protocol.JobCompleted)
 	r.Books.Lines[0].Planned += 100 // requests of a lost worker
-	all := thresholdsOf(r, conditions(t, time.Second, "rate > 95%"), courseOf(6))
+	all := thresholdsOf(r, conditions(t, time.Second, "rate > 95%"), seriesOf(6))
 	require.Equal(t, "50%", all[len(all)-1].Seen)
 	require.True(t, all[len(all)-1].Crossed)
 }

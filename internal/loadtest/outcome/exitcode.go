@@ -47,7 +47,7 @@ func (e *Ending) verdict() (code int, reason string) {
 	isByUser := e.Aborted == nil && !e.Unguarded && (e.Interrupted || !isByGate(r.Message))
 	switch {
 	case e.Highest != nil: // the job has searched for the highest sustainable rate
-		return e.highestCode(), HighestAnswer(e.Highest)
+		return e.highestCode(), DescribeHighest(e.Highest)
 	case isCancelled && isByUser, e.Interrupted && !r.State.Terminal():
 		return exitcode.Cancelled, "the run was cancelled"
 	}
@@ -69,33 +69,33 @@ func (e *Ending) verdict() (code int, reason string) {
 		return exitcode.Incomplete, why
 	}
 	if r.State != protocol.JobCompleted && (r.State != protocol.JobPartial || !r.AcceptLost) {
-		return exitcode.Incomplete, "the job is " + r.State.String() + because(r.Message)
+		return exitcode.Incomplete, "the job is " + r.State.String() + reasonSuffix(r.Message)
 	}
-	if why := e.first(byGenerator); why != "" {
+	if why := e.explainFirst(byGenerator); why != "" {
 		return exitcode.Unreliable, why
 	}
-	if why := cmp.Or(e.noSuccess(), e.first(isCertain)); why != "" {
+	if why := cmp.Or(e.noSuccess(), e.explainFirst(isViolation)); why != "" {
 		return exitcode.Failed, why
 	}
-	if why := e.first(isUndecided); why != "" {
+	if why := e.explainFirst(isUndecided); why != "" {
 		return exitcode.Unreliable, why
 	}
 	if rate, text := e.uncheckedErrors(); rate > 0 {
 		return exitcode.OK, text + ", but no threshold limits the job's errors"
 	}
 	reason = "no measured request failed"
-	n, _ := e.judged(e.WarmUp)
+	n, _ := e.afterWarmUp(e.WarmUp)
 	if n.Errors() > 0 || slices.ContainsFunc(e.Thresholds, func(t results.Threshold) bool { return !t.Default }) {
 		reason = "all thresholds hold"
 	}
-	return exitcode.OK, cmp.Or(e.first(func(t *results.Threshold) bool { return t.Accepted }), reason)
+	return exitcode.OK, cmp.Or(e.explainFirst(func(t *results.Threshold) bool { return t.Accepted }), reason)
 }
 
 // targetFailure returns the evidence against the target, or "". A lack of successful requests is evidence only if
 // requests have failed, and no lost worker has reported a success. If requests have succeeded in the warm-up, the job's
 // accounting must also be complete.
 func (e *Ending) targetFailure() string {
-	r, why := e.Result, e.first(blamesTarget)
+	r, why := e.Result, e.explainFirst(blamesTarget)
 	// Books is the gate's accounting: it is Balanced if every planned arrival is accounted for. Applied has the
 	// requests that the gate has counted, and Refused has the requests that workers reported after their streams were
 	// closed.
@@ -112,28 +112,28 @@ func (e *Ending) targetFailure() string {
 func (e *Ending) missingLoad() string {
 	r := e.Result
 	mayLack := r.Books.Sum.Applied.Sent()+r.Books.Sum.Unknown > 0 && !r.AcceptLost
-	why := e.first(func(t *results.Threshold) bool {
+	why := e.explainFirst(func(t *results.Threshold) bool {
 		return t.Undecided && codeOf(t.Cause) == exitcode.Incomplete || mayLack && isWorkerLost(*t)
 	})
 	switch outage := outageOf(r); {
 	case !r.State.Terminal():
-		return "no result has come" + because(r.Message)
+		return "no result has come" + reasonSuffix(r.Message)
 	case r.State == protocol.JobCancelled:
-		return "the job was stopped early" + because(strings.TrimPrefix(r.Message, "cancelled: "))
+		return "the job was stopped early" + reasonSuffix(strings.TrimPrefix(r.Message, "cancelled: "))
 	case outage != "":
 		return fmt.Sprintf("the time may have run out because of the cluster (%s)", outage)
 	case r.State == protocol.JobTimeout:
 		return "the time has run out, but no measurement shows a failure of the target"
 	case r.State == protocol.JobFailed:
-		return "the job is FAILED, but no measurement shows a failure of the target" + because(r.Message)
+		return "the job is FAILED, but no measurement shows a failure of the target" + reasonSuffix(r.Message)
 	case why == "" && mayLack && r.Books.Incomplete(r.State == protocol.JobPartial):
 		return "load was lost, or not every planned request is accounted for"
 	}
 	return why
 }
 
-// first explains the first crossed (violated) threshold that satisfies is. It returns "" if there is none.
-func (e *Ending) first(is func(*results.Threshold) bool) string {
+// explainFirst explains the first crossed (violated) threshold that satisfies is. It returns "" if there is none.
+func (e *Ending) explainFirst(is func(*results.Threshold) bool) string {
 	for i := range e.Thresholds {
 		if t := &e.Thresholds[i]; t.Crossed && is(t) {
 			return explain(t)
@@ -155,18 +155,18 @@ func explain(t *results.Threshold) string {
 // isUndecided and the following functions classify crossed thresholds. byGenerator selects the thresholds that are
 // about the load generator, not about the target.
 func isUndecided(t *results.Threshold) bool { return t.Undecided }
-func isCertain(t *results.Threshold) bool   { return t.Crossed && !t.Undecided && !t.Accepted }
-func byGenerator(t *results.Threshold) bool { return t.Name == sendLag || t.Name == noResources }
+func isViolation(t *results.Threshold) bool { return t.Crossed && !t.Undecided && !t.Accepted }
+func byGenerator(t *results.Threshold) bool { return t.Name == sendLag || t.Name == causeNoResources }
 func isWorkerLost(t results.Threshold) bool { return t.Name == workerLost }
 
 // blamesTarget reports whether a crossed threshold is evidence against the target, whatever else has happened.
 func blamesTarget(t *results.Threshold) bool {
-	return isCertain(t) && !t.Unmeasured && !byGenerator(t) && !isWorkerLost(*t)
+	return isViolation(t) && !t.Unmeasured && !byGenerator(t) && !isWorkerLost(*t)
 }
 
-// judged returns the counts of the requests after the warm-up, and how late the load generator has sent them. If these
-// are not known, it returns the figures of all requests.
-func (e *Ending) judged(warmUp time.Duration) (stats.Counts, *stats.Sketch) {
+// afterWarmUp returns the counts of the requests after the warm-up, and how late the load generator has sent them. If
+// these are not known, it returns the figures of all requests.
+func (e *Ending) afterWarmUp(warmUp time.Duration) (stats.Counts, *stats.Sketch) {
 	if m := e.Result.Measured; m != nil && m.WarmUp == warmUp && !m.Inexact {
 		sum := series.MeasuredBy(m).Of("", "")
 		return sum.Counts, &sum.Measures.SendLag
@@ -176,7 +176,7 @@ func (e *Ending) judged(warmUp time.Duration) (stats.Counts, *stats.Sketch) {
 
 // uncheckedErrors returns the error rate, also as text, if no threshold limits it.
 func (e *Ending) uncheckedErrors() (rate float64, text string) {
-	n, _ := e.judged(e.WarmUp)
+	n, _ := e.afterWarmUp(e.WarmUp)
 	if e.limitsErrors || n.Errors() == 0 {
 		return 0, ""
 	}
@@ -195,7 +195,7 @@ func (e *Ending) noSuccess() string {
 	if e.Result.Planned > 0 && sumOf(e.Result).Applied.OK == 0 {
 		return noneSucceeded
 	}
-	if n, _ := e.judged(e.WarmUp); n.OK == 0 && n.Errors() > 0 {
+	if n, _ := e.afterWarmUp(e.WarmUp); n.OK == 0 && n.Errors() > 0 {
 		return noneSucceeded + " after the warm-up"
 	}
 	return ""

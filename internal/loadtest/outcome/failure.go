@@ -45,7 +45,7 @@ func Failures(d *results.Document, failures []results.Failure) string {
 			Milliseconds(&f.TookMS), f.At.Format("15:04:05.000"), f.Text())
 		switch {
 		case f.Answer == nil:
-			fmt.Fprintf(&b, "  no response%s\n", because(f.Error))
+			fmt.Fprintf(&b, "  no response%s\n", reasonSuffix(f.Error))
 		case f.Error != "":
 			fmt.Fprintf(&b, "  %s\n", results.OneLine(f.Error))
 		}

@@ -18,7 +18,7 @@ type figures struct {
 	waiting         stats.Sketch   // how long requests in flight have waited so far
 	span            series.Span    // the time span from which Known.Span is computed
 	// There are no figures, because a step is counted only together with others, under stats.OtherSteps.
-	pooled bool
+	inOtherSteps bool
 
 	unplaced stats.Counts // requests that are not in Counts, but may belong there
 	untimed  uint64       // response times that are not in Times, but may belong there
@@ -91,7 +91,7 @@ func ofTagged(
 	for _, t := range c.Tagged {
 		switch {
 		case slices.ContainsFunc(t.Steps, func(step string) bool { return course.IsPooled(t.Workflow, step) }):
-			return figures{Known: noFigures().Known, pooled: true}
+			return figures{Known: noFigures().Known, inOtherSteps: true}
 		case !t.AllBut: // with AllBut, the tag selects all steps except t.Steps
 			for _, step := range t.Steps {
 				add(t.Workflow, step)
@@ -110,8 +110,8 @@ func ofTagged(
 	return sum
 }
 
-// recent returns the figures of a part of a running job, without the warm-up.
-func recent(of threshold.Part, measured *series.Measured) figures {
+// runningFigures returns the figures of a part of a running job, without the warm-up.
+func runningFigures(of threshold.Part, measured *series.Measured) figures {
 	sum := measured.Of(of.Datacenter, of.Workflow)
 	if of.Step != "" {
 		f := ofStep(of.Step, sum.Steps)
@@ -131,14 +131,14 @@ func recent(of threshold.Part, measured *series.Measured) figures {
 
 // evidence is what is known of a job that has ended.
 type evidence struct {
-	result   *protocol.JobResult
-	course   *series.Recorder
-	warmUp   time.Duration
-	measured *series.Measured // after the warm-up
-	exact    bool             // measured lacks no request that the result has
-	hasHoles bool             // the time series lacks some requests
-	ofGate   bool             // measured are the gate's totals, and not the sum of the windows
-	byPlan   bool             // the workers have excluded the warm-up, by each request's planned start
+	result         *protocol.JobResult
+	course         *series.Recorder
+	warmUp         time.Duration
+	measured       *series.Measured // after the warm-up
+	hasAllRequests bool             // measured lacks no request that the result has
+	hasHoles       bool             // the time series lacks some requests
+	ofGate         bool             // measured are the gate's totals, and not the sum of the windows
+	byPlan         bool             // the workers have excluded the warm-up, by each request's planned start
 }
 
 // evidenceOf uses the gate's totals after the warm-up, or else the sum of the windows. A stored job may have no totals,
@@ -147,25 +147,25 @@ func evidenceOf(r *protocol.JobResult, warmUp time.Duration, course *series.Reco
 	all, windowed := r.InRequests(), course.Windowed()
 	e := &evidence{result: r, course: course, warmUp: warmUp}
 	e.hasHoles = windowed.Counts.Sent() < all.Counts.Sent() ||
-		windowed.Measures.Latency.Count() < all.Measures.Latency.Count() || course.BeginsLate(r.Measured)
+		windowed.Measures.Latency.Count() < all.Measures.Latency.Count() || course.MissesStartOfLoad(r.Measured)
 	if r.Measured != nil && r.Measured.WarmUp == warmUp {
-		e.measured, e.exact = series.MeasuredBy(r.Measured), !r.Measured.Inexact
-		e.ofGate, e.byPlan = true, r.Measured.ByPlan()
+		e.measured, e.hasAllRequests = series.MeasuredBy(r.Measured), !r.Measured.Inexact
+		e.ofGate, e.byPlan = true, r.Measured.WarmUpByPlan()
 	} else {
 		e.measured = course.Measured()
-		e.exact = !e.hasHoles && !e.measured.Partial
+		e.hasAllRequests = !e.hasHoles && !e.measured.Partial
 	}
 	return e
 }
 
 // figures returns the figures of a part of the job.
 func (e *evidence) figures(of threshold.Part) figures {
-	f := recent(of, e.measured)
+	f := runningFigures(of, e.measured)
 	counts, planned := accounted(of, e.result)
-	if !e.exact {
+	if !e.hasAllRequests {
 		known := e.measured.Of(of.Datacenter, of.Workflow)
 		f.unplaced = beyond(counts, known.Counts)
-		f.untimed = less(counts.Measured(), known.Measures.Latency.Count())
+		f.untimed = subOrZero(counts.Measured(), known.Measures.Latency.Count())
 	}
 	if of.Step != "" {
 		if of.Datacenter == "" && e.warmUp == 0 && !e.ofGate { // the result has the steps of whole workflows
@@ -179,7 +179,7 @@ func (e *evidence) figures(of threshold.Part) figures {
 	}
 	if e.warmUp > 0 {
 		// Requests lost with a worker have no timestamp, so all count as planned after the warm-up.
-		f.Planned += float64(less(planned, counts.Planned()))
+		f.Planned += float64(subOrZero(planned, counts.Planned()))
 		return f
 	}
 	f.Counts, f.Planned, f.unplaced = counts, float64(planned), stats.Counts{}
@@ -203,15 +203,15 @@ func (e *evidence) wholeLatency(workflow string) *stats.Sketch {
 // beyond returns the requests in all that are not in known, by their outcomes.
 func beyond(all, known stats.Counts) stats.Counts {
 	rest := stats.Counts{
-		OK: less(all.OK, known.OK), Failed: less(all.Errors(), known.Errors()),
-		Interrupted: less(all.Interrupted, known.Interrupted),
+		OK: subOrZero(all.OK, known.OK), Failed: subOrZero(all.Errors(), known.Errors()),
+		Interrupted: subOrZero(all.Interrupted, known.Interrupted),
 	}
-	rest.NotSent[stats.NotStarted] = less(all.NotSentTotal(), known.NotSentTotal())
+	rest.NotSent[stats.NotStarted] = subOrZero(all.NotSentTotal(), known.NotSentTotal())
 	return rest
 }
 
-// repeated returns the sketch of n equal durations.
-func repeated(d time.Duration, n uint64) *stats.Sketch {
+// uniformSketch returns the sketch of n equal durations.
+func uniformSketch(d time.Duration, n uint64) *stats.Sketch {
 	sum, power := &stats.Sketch{}, stats.Sketch{}
 	power.Add(d)
 	for ; n > 0; n /= 2 {

@@ -27,9 +27,9 @@ func (e *Ending) highestCode() int {
 	return exitcode.OK
 }
 
-// HighestAnswer returns what a search for the highest rate has found, in a sentence. The search tries one rate in each
-// step, and a rate holds if its step meets all criteria.
-func HighestAnswer(h *results.HighestRate) string {
+// DescribeHighest returns what a search for the highest rate has found, in a sentence. The search tries one rate in
+// each step, and a rate holds if its step meets all criteria.
+func DescribeHighest(h *results.HighestRate) string {
 	rate := h.Text(h.Rate)
 	switch {
 	case h.Limit == results.LimitUnconfirmed && h.High != nil:
@@ -56,10 +56,10 @@ func HighestAnswer(h *results.HighestRate) string {
 	return rate + " holds"
 }
 
-// highest writes the result of a search for the highest rate first, and then the response times by rate.
-func highest(b *strings.Builder, d *results.Document) {
+// highestRateLines writes the result of a search for the highest rate first, and then the response times by rate.
+func highestRateLines(b *strings.Builder, d *results.Document) {
 	h := d.HighestRate
-	fmt.Fprintf(b, "%s: %s\n\n  %-11s %s\n", results.OneLine(d.Name), HighestAnswer(h), "criteria",
+	fmt.Fprintf(b, "%s: %s\n\n  %-11s %s\n", results.OneLine(d.Name), DescribeHighest(h), "criteria",
 		results.OneLine(h.Criteria))
 	if h.Reason != "" {
 		reason := strings.ReplaceAll(results.OneLine(h.Reason), "; ", "\n"+strings.Repeat(" ", 14)) // a line each

@@ -17,7 +17,7 @@ import (
 func (e *Ending) linesOf(c *threshold.Condition) []stats.Line {
 	if !hasShards(e.Result) {
 		sum := e.Result.Books.Sum
-		sum.Uncounted = sum.Uncounted || e.lacksUsers()
+		sum.Uncounted = sum.Uncounted || e.hasUncountedUsers()
 		return []stats.Line{sum}
 	}
 	return slices.DeleteFunc(slices.Clone(e.Result.Books.Lines), func(l stats.Line) bool {
@@ -47,8 +47,8 @@ func (p *part) arrivals() (lost, sent, planned uint64) {
 		lost, planned, counted = lost+unsent(l)+l.Refused.Sent(), planned+l.Planned, counted+l.Applied.Planned()
 		sent += l.Applied.Sent()
 	}
-	if p.warmUp > 0 && p.exact {
-		sent, planned = 0, less(planned, counted)
+	if p.warmUp > 0 && p.hasAllRequests {
+		sent, planned = 0, subOrZero(planned, counted)
 		for _, t := range p.measured.Totals() {
 			isOfTotal := func(l stats.Line) bool { return l.Datacenter == t.Datacenter && l.Workflow == t.Workflow }
 			if slices.ContainsFunc(p.lines, isOfTotal) {
@@ -56,7 +56,7 @@ func (p *part) arrivals() (lost, sent, planned uint64) {
 			}
 		}
 	}
-	lost = less(lost, neverDue(p.result, p.lines))
+	lost = subOrZero(lost, neverDue(p.result, p.lines))
 	return lost, sent, max(planned, lost)
 }
 
@@ -79,12 +79,12 @@ func (p *part) countInArrivals() {
 	}
 }
 
-// weighLoss applies the threshold worker_lost to a part, because losing half of a small workflow may be a negligible
-// share of the whole job's load. ofJob is the result of that threshold for the whole job; the part's result replaces it
-// if only the part has crossed the limit.
-func (p *part) weighLoss(ofJob *results.Threshold) {
+// applyLossLimit applies the threshold worker_lost to a part, because losing half of a small workflow may be a
+// negligible share of the whole job's load. ofJob is the result of that threshold for the whole job; the part's result
+// replaces it if only the part has crossed the limit.
+func (p *part) applyLossLimit(ofJob *results.Threshold) {
 	lost, _, planned := p.arrivals()
-	ofPart := lostShare(p.limits.WorkerLost, lost, planned, p.absence(),
+	ofPart := lostShare(p.limits.WorkerLost, lost, planned, p.lostUserTime(),
 		"the part of the job that "+p.condition.Name+" is about has lost too much of its load")
 	isPart := p.condition.Selector != "" || p.warmUp > 0
 	if ofPart.Crossed && !ofJob.Crossed && isPart && (!p.result.AcceptLost || !ofJob.Default) {
@@ -106,7 +106,7 @@ func (p *part) requestsPerArrival(workflow string) float64 {
 			if s := &w.Steps[i]; steps.Has(s.Name) {
 				seen++
 			} else {
-				sent = less(sent, s.Counts.Sent())
+				sent = subOrZero(sent, s.Counts.Sent())
 			}
 		}
 		most = max(most, seen, math.Ceil(float64(sent)/float64(max(w.Totals.Sent(), 1))))

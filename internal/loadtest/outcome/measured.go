@@ -26,7 +26,7 @@ func (e *Ending) measuredPart() *Ending {
 	}
 	known := evidenceOf(e.Result, e.WarmUp, e.Course)
 	// ofGate says that the measured totals are the gate's, and not the sum of the windows.
-	if !known.exact || !known.ofGate && e.WarmUp == 0 {
+	if !known.hasAllRequests || !known.ofGate && e.WarmUp == 0 {
 		return nil
 	}
 	part := *e
@@ -44,8 +44,8 @@ func recount(whole *protocol.JobResult, totals []series.Total) *protocol.JobResu
 		requests.Merge(new(t.Tally.InRequests()))
 	}
 	// Books compares the planned arrivals with the counted ones, which are Books.Sum.Applied.
-	r, leftOut := *whole, less(whole.Books.Sum.Applied.Planned(), arrivals.Counts.Planned())
-	r.Planned, r.Books.Sum.Planned = less(r.Planned, leftOut), less(r.Books.Sum.Planned, leftOut)
+	r, leftOut := *whole, subOrZero(whole.Books.Sum.Applied.Planned(), arrivals.Counts.Planned())
+	r.Planned, r.Books.Sum.Planned = subOrZero(r.Planned, leftOut), subOrZero(r.Books.Sum.Planned, leftOut)
 	r.Books.Sum.Applied, r.Measures, r.Causes = arrivals.Counts, arrivals.Measures, arrivals.Causes
 	if whole.HasIterations() {
 		r.Requests = &requests
@@ -55,7 +55,7 @@ func recount(whole *protocol.JobResult, totals []series.Total) *protocol.JobResu
 		w := &whole.Workflows[i]
 		r.Workflows = append(r.Workflows, recountWorkflow(w, totals))
 		if all, iterates := iterationsOf(whole, w.Workflow); iterates {
-			planned := less(all.planned, less(w.Totals.Planned(), r.Workflows[i].Totals.Planned()))
+			planned := subOrZero(all.planned, subOrZero(w.Totals.Planned(), r.Workflows[i].Totals.Planned()))
 			r.Books.Lines = append(r.Books.Lines, stats.Line{Workflow: w.Workflow, Planned: planned})
 		}
 	}
@@ -83,8 +83,8 @@ func recountWorkflow(whole *protocol.WorkflowResult, totals []series.Total) prot
 	return w
 }
 
-// less returns a - b, or 0 if b is greater.
-func less(a, b uint64) uint64 { return a - min(a, b) }
+// subOrZero returns a - b, or 0 if b is greater.
+func subOrZero(a, b uint64) uint64 { return a - min(a, b) }
 
 // span returns the length of the period in which the requests of the result were planned to be sent.
 func (e *Ending) span() time.Duration {

@@ -17,10 +17,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// divided returns a job of ten seconds whose requests are divided into a warm-up of two seconds and the measured rest,
-// as a worker does it. Workflow "wf" has 100 requests a second, and "pay" has one. Each request takes 10 ms, and is
-// passed to change, which may modify it.
-func divided(change func(workflow string, s *load.Sample)) *Ending {
+// jobWithWarmUp returns a job of ten seconds whose requests are divided into a warm-up of two seconds and the measured
+// rest, as a worker does it. Workflow "wf" has 100 requests a second, and "pay" has one. Each request takes 10 ms, and
+// is passed to change, which may modify it.
+func jobWithWarmUp(change func(workflow string, s *load.Sample)) *Ending {
 	const warmUp, second = 2 * time.Second, core.Instant(time.Second)
 	plans := map[string]load.Plan{
 		"wf":  {Rate: load.PerSecond(100), Duration: 10 * time.Second},
@@ -72,7 +72,7 @@ func judgedBy(t *testing.T, e *Ending, texts ...string) *Ending {
 }
 
 func TestReportsShowTheFiguresOfTheThresholds(t *testing.T) {
-	e := judgedBy(t, divided(func(_ string, s *load.Sample) {
+	e := judgedBy(t, jobWithWarmUp(func(_ string, s *load.Sample) {
 		if s.Planned < core.Instant(2*time.Second) {
 			s.End, s.Outcome, s.Status = s.End.Add(5*time.Second), stats.Failed, 503
 		}
@@ -91,7 +91,7 @@ func TestReportsShowTheFiguresOfTheThresholds(t *testing.T) {
 }
 
 func TestRefusedConnectionsDoNotMeetAResponseTimeLimit(t *testing.T) {
-	e := judgedBy(t, divided(func(workflow string, s *load.Sample) {
+	e := judgedBy(t, jobWithWarmUp(func(workflow string, s *load.Sample) {
 		if workflow == "wf" {
 			s.End, s.Outcome, s.Status = s.Sent, stats.Failed, 0
 		}
@@ -101,7 +101,7 @@ func TestRefusedConnectionsDoNotMeetAResponseTimeLimit(t *testing.T) {
 }
 
 func TestAStalledWorkerDoesNotFailTheTarget(t *testing.T) {
-	e := divided(func(workflow string, s *load.Sample) {
+	e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 		if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
 			s.Sent, s.End = s.Sent.Add(4*time.Second), s.End.Add(4*time.Second)
 		}
@@ -115,10 +115,10 @@ func TestAStalledWorkerDoesNotFailTheTarget(t *testing.T) {
 }
 
 func TestHangingRequestsAbortAJob(t *testing.T) {
-	e, set := divided(func(string, *load.Sample) {}), conditions(t, 2*time.Second, "p95 < 1s or abort after 5s")
+	e, set := jobWithWarmUp(func(string, *load.Sample) {}), conditions(t, 2*time.Second, "p95 < 1s or abort after 5s")
 	for hanging, aborts := range map[uint64]bool{10: false, 100: true} {
 		totals := e.Result.Measured.With([]*stats.Entry{{
-			K: 10, Divided: true, Waiting: stats.Steps{{Service: *repeated(2*time.Second, hanging)}},
+			K: 10, Divided: true, Waiting: stats.Steps{{Service: *uniformSketch(2*time.Second, hanging)}},
 		}})
 		require.Equal(t, aborts, Violated(set, e.Course, totals) != nil)
 		require.Nil(t, Violated(set, e.Course, totals.With([]*stats.Entry{{K: 11, Divided: true}})))
@@ -127,7 +127,7 @@ func TestHangingRequestsAbortAJob(t *testing.T) {
 
 func TestLateResultsDoNotExcuseRequestsThatStillHang(t *testing.T) {
 	for hanging, want := range map[string]int{"wf": exitcode.Failed, "pay": exitcode.Unreliable} {
-		e := divided(func(workflow string, s *load.Sample) {
+		e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 			if workflow == hanging && s.Planned > core.Instant(8*time.Second) {
 				s.Outcome = stats.Interrupted
 			}
@@ -140,7 +140,7 @@ func TestLateResultsDoNotExcuseRequestsThatStillHang(t *testing.T) {
 }
 
 func TestTheSummaryNamesAWorkflowThatHadNoWarmUp(t *testing.T) {
-	e := divided(func(workflow string, s *load.Sample) {
+	e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 		if workflow == "wf" { // as if it had waited for a workflow that sets things up
 			s.Planned, s.Sent, s.End = s.Planned.Add(time.Minute), s.Sent.Add(time.Minute), s.End.Add(time.Minute)
 		}

@@ -58,8 +58,8 @@ func documentOf(s protocol.JobStatus) *results.Document {
 
 func statusJSON(s protocol.JobStatus) ([]byte, error) { return StatusJSON(s, documentOf(s)) }
 
-// unbalanced returns a result whose worker was lost and has not reported back.
-func unbalanced(state protocol.JobState) *protocol.JobResult {
+// resultWithLostWorker returns a result whose worker was lost and has not reported back.
+func resultWithLostWorker(state protocol.JobState) *protocol.JobResult {
 	r := result(state)
 	r.Planned, r.Books.Sum.Planned, r.Books.Sum.Unknown = 110, 110, 10
 	r.Lost = []protocol.LostStream{{
@@ -70,8 +70,8 @@ func unbalanced(state protocol.JobState) *protocol.JobResult {
 	return r
 }
 
-// skipping returns the status of a job with a workflow that never started.
-func skipping() protocol.JobStatus {
+// statusWithSkip returns the status of a job with a workflow that never started.
+func statusWithSkip() protocol.JobStatus {
 	return protocol.JobStatus{Job: "j1", Workflows: []protocol.WorkflowStatus{
 		{Name: "wf", State: protocol.WorkflowCompleted},
 		{Name: "browse", State: protocol.WorkflowSkipped, Message: "login did not complete"},
@@ -116,23 +116,23 @@ func TestExitCodes(t *testing.T) {
 		{"completed, the load generator was too slow", result(protocol.JobCompleted), slow[1:], exitcode.Unreliable},
 		{"the same, and a threshold crossed", result(protocol.JobCompleted), slow, exitcode.Failed},
 		{"the same, and no request succeeded", nothingSucceeded, slow, exitcode.Failed},
-		{"completed, counts do not add up", unbalanced(protocol.JobCompleted), held, exitcode.Incomplete},
-		{"a crossed threshold comes first", unbalanced(protocol.JobCompleted), crossed, exitcode.Failed},
-		{"completed, lost accepted", accepted(unbalanced(protocol.JobCompleted)), held, exitcode.OK},
-		{"completed, lost accepted, threshold crossed", accepted(unbalanced(protocol.JobCompleted)), crossed,
+		{"completed, counts do not add up", resultWithLostWorker(protocol.JobCompleted), held, exitcode.Incomplete},
+		{"a crossed threshold comes first", resultWithLostWorker(protocol.JobCompleted), crossed, exitcode.Failed},
+		{"completed, lost accepted", accepted(resultWithLostWorker(protocol.JobCompleted)), held, exitcode.OK},
+		{"completed, lost accepted, threshold crossed", accepted(resultWithLostWorker(protocol.JobCompleted)), crossed,
 			exitcode.Failed},
 		{"partial", result(protocol.JobPartial), held, exitcode.Incomplete},
-		{"partial, counts do not add up", unbalanced(protocol.JobPartial), held, exitcode.Incomplete},
-		{"partial, lost accepted", accepted(unbalanced(protocol.JobPartial)), held, exitcode.OK},
+		{"partial, counts do not add up", resultWithLostWorker(protocol.JobPartial), held, exitcode.Incomplete},
+		{"partial, lost accepted", accepted(resultWithLostWorker(protocol.JobPartial)), held, exitcode.OK},
 		{"failed", result(protocol.JobFailed), held, exitcode.Incomplete},
 		{"failed, since a datacenter has refused it", refused, held, exitcode.Usage},
-		{"failed, counts do not add up", unbalanced(protocol.JobFailed), held, exitcode.Incomplete},
-		{"failed, lost accepted", accepted(unbalanced(protocol.JobFailed)), held, exitcode.Incomplete},
+		{"failed, counts do not add up", resultWithLostWorker(protocol.JobFailed), held, exitcode.Incomplete},
+		{"failed, lost accepted", accepted(resultWithLostWorker(protocol.JobFailed)), held, exitcode.Incomplete},
 		{"timeout", result(protocol.JobTimeout), held, exitcode.Incomplete},
 		{"timeout, nothing ran", nothingRan, held, exitcode.Incomplete},
-		{"timeout, counts do not add up", unbalanced(protocol.JobTimeout), held, exitcode.Incomplete},
+		{"timeout, counts do not add up", resultWithLostWorker(protocol.JobTimeout), held, exitcode.Incomplete},
 		{"cancelled", result(protocol.JobCancelled), held, exitcode.Cancelled},
-		{"cancelled comes before all", unbalanced(protocol.JobCancelled), crossed, exitcode.Cancelled},
+		{"cancelled comes before all", resultWithLostWorker(protocol.JobCancelled), crossed, exitcode.Cancelled},
 		{"cancelled for lack of a client", forgotten, held, exitcode.Incomplete},
 		{"cancelled by the shutdown of the gate", shutDown, held, exitcode.Incomplete},
 		{"the same, and a threshold crossed", shutDown, crossed, exitcode.Failed},
@@ -221,7 +221,7 @@ func TestASummaryWithoutRequestsHasNoResponseTimes(t *testing.T) {
 }
 
 func TestTheSummaryNamesWhatIsMissing(t *testing.T) {
-	r := unbalanced(protocol.JobPartial)
+	r := resultWithLostWorker(protocol.JobPartial)
 	r.Message = "no whole result of wf from datacenter dc-b in time"
 	thresholds := []results.Threshold{{
 		Name: "failed", Limit: "1%", Seen: "6% (6 of 100)", Crossed: true, Meaning: "too many",
@@ -272,9 +272,9 @@ func TestLostLoadIsOneNumber(t *testing.T) {
 }
 
 func TestTheJSONResultHasWhatTheSummarySays(t *testing.T) {
-	r := unbalanced(protocol.JobCompleted)
+	r := resultWithLostWorker(protocol.JobCompleted)
 	r.Extended, r.Lost[0].Next = 30*time.Second, "w3"
-	s := skipping()
+	s := statusWithSkip()
 	e := Ending{Result: r, Status: s, Thresholds: []results.Threshold{
 		{Name: "failed", Limit: "1%", Seen: "6%", Crossed: true},
 	}}
@@ -333,7 +333,7 @@ func TestTheSummaryHasEveryWorkflow(t *testing.T) {
 	wf.Datacenters = append(wf.Datacenters, protocol.DatacenterEnd{
 		Datacenter: "dc-b", State: protocol.EndStopped, Error: "stopped", Totals: stats.Counts{OK: 1},
 	})
-	e := Ending{Result: r, Status: skipping()}
+	e := Ending{Result: r, Status: statusWithSkip()}
 	require.Contains(t, e.printed(false), `
   workflow   state      sent  ok  failed  no response  p50   p99
   wf         COMPLETED  96    90  6       0            48ms  96ms  4 x connection refused, 2 x status 503
@@ -349,7 +349,7 @@ func TestTheSummaryHasEveryWorkflow(t *testing.T) {
 }
 
 func TestAStatusSaysWhatIsWaitedForAndWhatIsLost(t *testing.T) {
-	s := skipping()
+	s := statusWithSkip()
 	s.State, s.Place, s.Message, s.Planned = protocol.JobQueued, 2, "http://t is another job's", 100
 	s.Elapsed, s.Deadline, s.Totals = 1500*time.Millisecond, time.Minute, stats.Counts{OK: 3, Failed: 2}
 	s.Waited, s.MaxWait = 1200*time.Millisecond, 24*time.Hour

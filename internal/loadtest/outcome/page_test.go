@@ -18,16 +18,16 @@ import (
 func TestResultsPageNamesEveryField(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/results.md")
 	require.NoError(t, err)
-	e := Ending{Result: unbalanced(protocol.JobPartial), Status: skipping(), Thresholds: []results.Threshold{{}}}
+	e := Ending{Result: resultWithLostWorker(protocol.JobPartial), Status: statusWithSkip(), Thresholds: []results.Threshold{{}}}
 	e.Result.Lost[0].Next = "w3"
 	e.Started, e.Windtunnel = time.Unix(1, 0), "v1"
 	e.Plan = Plan(protocol.JobSpec{Workflows: []protocol.WorkflowSpec{{
 		Target: load.Target{Method: "GET", URL: "/"}, Plan: load.Plan{Rate: load.PerSecond(1), Duration: time.Second},
 	}}})
-	e.Course = courseOf(6) // the job's time series, here of 6 seconds
+	e.Course = seriesOf(6) // the job's time series, here of 6 seconds
 	results, err := e.JSON()
 	require.NoError(t, err)
-	status, err := statusJSON(skipping())
+	status, err := statusJSON(statusWithSkip())
 	require.NoError(t, err)
 	for _, key := range regexp.MustCompile(`"(\w+)":`).FindAllStringSubmatch(string(results)+string(status), -1) {
 		require.Regexp(t, `\b`+key[1]+`\b`, string(page), "docs/reference/results.md does not explain it")

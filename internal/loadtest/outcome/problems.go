@@ -74,12 +74,12 @@ func lossText(d *results.Document, l *results.Lost) string {
 	case l.Uncounted:
 		uncounted = "it may have sent more requests than are counted, without a limit: users have no rate"
 	}
-	return fmt.Sprintf("worker %s was lost at %s%s; %s; %s", worker, l.Time(time.TimeOnly), because(l.Why), uncounted,
+	return fmt.Sprintf("worker %s was lost at %s%s; %s; %s", worker, l.Time(time.TimeOnly), reasonSuffix(l.Why), uncounted,
 		next)
 }
 
-// internals writes details that explain the figures to readers who know how windtunnel counts.
-func internals(b *strings.Builder, d *results.Document) {
+// internalsLines writes details that explain the figures to readers who know how windtunnel counts.
+func internalsLines(b *strings.Builder, d *results.Document) {
 	fmt.Fprintf(b, "\n  revision %d, quantiles ±1 %% of %.1f %% of the windows\n", d.Revision, 100*d.Coverage)
 	fmt.Fprintf(b, "  not in the live view: %d requests; late entries: %d\n", d.Unwindowed, d.Late)
 	for i := range d.Lost {
@@ -89,8 +89,8 @@ func internals(b *strings.Builder, d *results.Document) {
 	}
 }
 
-// because formats a reason for the end of a line; it is empty if there is none.
-func because(why string) string {
+// reasonSuffix formats a reason for the end of a line; it is empty if there is none.
+func reasonSuffix(why string) string {
 	if why == "" {
 		return ""
 	}

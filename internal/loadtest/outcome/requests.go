@@ -75,8 +75,8 @@ func (e *Ending) sumWithAllSteps() (sum stats.Line, causes stats.Causes) {
 		}
 	}
 	if !r.State.Terminal() && e.Status.Requests != nil { // Without a result, only the status has the rest of the plan.
-		inWarmUp := less(sumOf(whole).Applied.Planned(), sumOf(r).Applied.Planned())
-		sum.Planned = less(e.Status.PlannedRequests, inWarmUp)
+		inWarmUp := subOrZero(sumOf(whole).Applied.Planned(), sumOf(r).Applied.Planned())
+		sum.Planned = subOrZero(e.Status.PlannedRequests, inWarmUp)
 	}
 	return sum, causes
 }
@@ -108,10 +108,10 @@ func plannedOf(r *protocol.JobResult, workflow string) (n uint64, known bool) {
 
 // iterations has the statistics of workflows whose arrivals are iterations, and not single requests.
 type iterations struct {
-	counts  stats.Counts
-	planned uint64
-	takes   stats.Sketch // the durations, from the planned start
-	active  stats.Sketch // the durations without pauses, from the first request
+	counts    stats.Counts
+	planned   uint64
+	durations stats.Sketch // the durations, from the planned start
+	active    stats.Sketch // the durations without pauses, from the first request
 }
 
 // iterationsOf returns the iterations of a workflow, or of all; ok is false if there are none.
@@ -122,7 +122,7 @@ func iterationsOf(r *protocol.JobResult, workflow string) (sum iterations, ok bo
 		}
 		ok = true
 		sum.counts, _ = sum.counts.Add(w.Totals) // cannot overflow: the gate has made the same sum
-		sum.takes.Merge(&w.Latency)
+		sum.durations.Merge(&w.Latency)
 		if w.Requests != nil {
 			sum.active.Merge(&w.Requests.Active)
 		}

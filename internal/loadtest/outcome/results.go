@@ -72,7 +72,7 @@ func (e *Ending) totals() *results.Document {
 		if !r.State.Terminal() {
 			d.Rate = e.Course.Rate()
 		}
-		d.Latency.Intervals = e.intervals(series.Timed{})
+		d.Latency.Intervals = e.intervals(series.TimeSelector{})
 		if all := d.Iterations; all != nil {
 			all.Rate = perSecond(all.Started(), e.Course.IterationSpan(e.cut.warmUp))
 		}
@@ -102,7 +102,7 @@ func (e *Ending) addWorkflows(d *results.Document) {
 	if e.Course != nil && !e.Result.State.Terminal() && e.cut.whole == nil {
 		soFar = e.Course.Totals()
 	}
-	for _, end := range e.ends() {
+	for _, end := range e.finalStates() {
 		result := cmp.Or(e.resultOf(end.Name), &protocol.WorkflowResult{})
 		w := e.workflowOf(end, result)
 		if len(w.Steps) == 0 {
@@ -111,9 +111,9 @@ func (e *Ending) addWorkflows(d *results.Document) {
 		w.Iterations, w.Tags = e.iterations(end.Name), results.TagsOf(e.Plan, end.Name, "")
 		for i := range w.Steps {
 			w.Steps[i].Tags = results.TagsOf(e.Plan, end.Name, w.Steps[i].Name)
-			w.Steps[i].Service.Intervals = e.intervals(series.Timed{Workflow: end.Name, Step: w.Steps[i].Name})
+			w.Steps[i].Service.Intervals = e.intervals(series.TimeSelector{Workflow: end.Name, Step: w.Steps[i].Name})
 		}
-		w.Latency.Intervals = e.intervals(series.Timed{Workflow: end.Name})
+		w.Latency.Intervals = e.intervals(series.TimeSelector{Workflow: end.Name})
 		d.Workflows = append(d.Workflows, w)
 		d.Failures = append(d.Failures, failuresOf(end.Name, result.Failures)...)
 	}
@@ -131,10 +131,10 @@ func (e *Ending) throughput() float64 {
 		// phases from which to count responses, but there are no response times either.
 		measured := e.Result.InRequests()
 		responses := min(series.Responses(&measured), measured.Measures.Latency.Count())
-		inWarmUp := less(series.Responses(new(whole.Result.InRequests())), responses)
-		return perSecond(less(inTime, inWarmUp), e.Course.SendingSpan(e.cut.warmUp))
+		inWarmUp := subOrZero(series.Responses(new(whole.Result.InRequests())), responses)
+		return perSecond(subOrZero(inTime, inWarmUp), e.Course.SendingSpan(e.cut.warmUp))
 	}
-	unwindowed := less(series.Responses(new(e.Result.InRequests())), series.Responses(new(e.Course.Windowed())))
+	unwindowed := subOrZero(series.Responses(new(e.Result.InRequests())), series.Responses(new(e.Course.Windowed())))
 	return e.Course.Throughput() + perSecond(unwindowed, e.Course.SendingSpan(0))
 }
 
@@ -149,7 +149,7 @@ func (e *Ending) unwindowed() uint64 {
 	if e.Course == nil || !r.State.Terminal() {
 		return r.Unwindowed.Measured()
 	}
-	return less(r.InRequests().Counts.Sent(), e.Course.Windowed().Counts.Sent())
+	return subOrZero(r.InRequests().Counts.Sent(), e.Course.Windowed().Counts.Sent())
 }
 
 // iterations returns the iterations of a workflow, or of all; nil if each arrival is one request.
@@ -158,8 +158,8 @@ func (e *Ending) iterations(workflow string) *results.Iterations {
 	if !any {
 		return nil
 	}
-	duration := quantilesOf(&all.takes)
-	duration.Intervals = e.intervals(series.Timed{Workflow: workflow, Iterations: true})
+	duration := quantilesOf(&all.durations)
+	duration.Intervals = e.intervals(series.TimeSelector{Workflow: workflow, Iterations: true})
 	return &results.Iterations{
 		Planned: all.planned, OK: all.counts.OK, Failed: all.counts.Failed, Unknown: all.counts.Unknown,
 		Interrupted: all.counts.Interrupted, NotSent: reasons(all.counts.NotSentByReason()),
@@ -169,7 +169,7 @@ func (e *Ending) iterations(workflow string) *results.Iterations {
 
 // intervals returns the confidence intervals for the quantiles of the selected times, by the name of the quantile, as
 // far as there is enough data.
-func (e *Ending) intervals(of series.Timed) map[string][]float64 {
+func (e *Ending) intervals(of series.TimeSelector) map[string][]float64 {
 	if e.Course == nil || !e.Result.State.Terminal() {
 		return nil
 	}
@@ -210,8 +210,8 @@ func Plan(spec protocol.JobSpec) []results.Plan {
 	return plans
 }
 
-// maxStages is how many stages of a plan are described.
-const maxStages = 5
+// maxStagesShown is how many stages of a plan are described.
+const maxStagesShown = 5
 
 // loadText describes a plan: "100/s for 30s", or its stages as in a job file: "0..100/s:30s, 100/s:1m".
 func loadText(p load.Plan) string {
@@ -219,7 +219,7 @@ func loadText(p load.Plan) string {
 	if len(p.Stages) > 0 {
 		parts = nil
 	}
-	for _, s := range p.Stages[:min(len(p.Stages), maxStages)] {
+	for _, s := range p.Stages[:min(len(p.Stages), maxStagesShown)] {
 		level := load.Rate{Count: s.To, Per: p.Rate.Per}.String()
 		if p.Closed {
 			level = fmt.Sprintf("%d users", s.To)
@@ -233,7 +233,7 @@ func loadText(p load.Plan) string {
 	if len(p.Stages) == 1 && p.Stages[0].From == p.Stages[0].To {
 		parts[0] = strings.Replace(parts[0], ":", " for ", 1)
 	}
-	if more := len(p.Stages) - maxStages; more > 0 {
+	if more := len(p.Stages) - maxStagesShown; more > 0 {
 		parts = append(parts, fmt.Sprintf("and %d more stages", more))
 	}
 	if p.Iterations > 0 {
@@ -341,7 +341,7 @@ func lineOf(l *stats.Line) results.Line {
 // each figure can lie.
 func latencyOf(r *stats.Requests) results.Quantiles {
 	times := &r.Measures.Latency
-	out, untimed := quantilesOf(times), less(r.Counts.Sent(), times.Count())
+	out, untimed := quantilesOf(times), subOrZero(r.Counts.Sent(), times.Count())
 	if untimed > 0 && times.Count() > 0 {
 		out.Ranges = map[string]*results.Range{}
 		for _, f := range results.TimeFigures() {

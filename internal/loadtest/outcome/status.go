@@ -30,7 +30,7 @@ func Workflow(w protocol.WorkflowStatus) string {
 
 // stateBecause returns the reason for a state, without the state itself if the message begins with it.
 func stateBecause(state fmt.Stringer, message string) string {
-	return because(strings.TrimPrefix(message, strings.ToLower(state.String())+": "))
+	return reasonSuffix(strings.TrimPrefix(message, strings.ToLower(state.String())+": "))
 }
 
 // WithStatus returns the result so far with the state and the counts of a newer status. A job that has ended is shown
@@ -59,7 +59,7 @@ func (e *Ending) LiveDocument() *results.Document {
 	d, s := e.Document(), &e.Status
 	counts, _, _ := s.InRequests()
 	d.Live = &results.Live{
-		Paused: Paused(*s), Place: s.Place, InFlight: less(counts.Started, counts.Sent()),
+		Paused: Paused(*s), Place: s.Place, InFlight: subOrZero(counts.Started, counts.Sent()),
 		Losses: slices.Clone(s.Degraded),
 	}
 	d.Redact()
@@ -129,7 +129,7 @@ func errorsText(failed, unknown, notSent uint64, causes []results.Cause) string 
 	if notSent > 0 {
 		text += fmt.Sprintf(", %d not sent", notSent)
 	}
-	return text + because(causesText(causes))
+	return text + reasonSuffix(causesText(causes))
 }
 
 // StatusJSON is like Status, as JSON. Fields of results.json mean the same here.
@@ -205,9 +205,9 @@ func statesOf(s protocol.JobStatus) []workflowState {
 	return all
 }
 
-// ends returns the final states of all workflows: from the status, or from the result for workflows that the status
-// lacks.
-func (e *Ending) ends() []workflowState {
+// finalStates returns the final states of all workflows: from the status, or from the result for workflows that the
+// status lacks.
+func (e *Ending) finalStates() []workflowState {
 	out := statesOf(e.Status)
 	for _, w := range workflowsOf(e.Result, "") {
 		if !slices.ContainsFunc(out, func(end workflowState) bool { return end.Name == w.Workflow }) {

@@ -17,7 +17,7 @@ func Summary(whole *results.Document, verbose bool) string {
 	var b strings.Builder
 	d := whole.AsMeasured()
 	if d.HighestRate != nil {
-		highest(&b, d)
+		highestRateLines(&b, d)
 		if !verbose {
 			return b.String()
 		}
@@ -53,7 +53,7 @@ func Summary(whole *results.Document, verbose bool) string {
 		fmt.Fprintf(&b, "\n  %s\n", strings.Join(lines, "\n  "))
 	}
 	if verbose {
-		internals(&b, d)
+		internalsLines(&b, d)
 	}
 	return b.String()
 }
@@ -273,7 +273,7 @@ func showDatacenters(w *results.Workflow) bool {
 func thresholdTable(b *strings.Builder, all []results.Threshold, verbose bool) {
 	var rows []string
 	for _, t := range all {
-		if t.IsMinor() && !verbose {
+		if t.IsBuiltInDefault() && !verbose {
 			continue
 		}
 		mark, margin := "✓", ""

@@ -14,12 +14,12 @@ import (
 
 // The thresholds that every job has.
 const (
-	failed      = "failed"
-	notStarted  = "not_started"
-	workerLost  = "worker_lost"
-	sendLag     = "send_lag_p99"
-	noResources = "no_resources"
-	unwindowed  = "unwindowed"
+	failed           = "failed"
+	notStarted       = "not_started"
+	workerLost       = "worker_lost"
+	sendLag          = "send_lag_p99"
+	causeNoResources = "no_resources"
+	unwindowed       = "unwindowed"
 )
 
 // Judge compares the result with the job's thresholds, and sets e.Thresholds. Each user-defined condition is judged on
@@ -28,14 +28,14 @@ const (
 func (e *Ending) Judge(t threshold.Set) {
 	r := e.Result
 	e.recognizeAbort(&t)
-	_, delay := e.judged(t.WarmUp)
+	_, delay := e.afterWarmUp(t.WarmUp)
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	for i := range e.Thresholds {
 		// In a closed model, only the workers' reports tell how many requests were planned. Without them, the share of
 		// failed requests is not known.
 		switch l := &e.Thresholds[i]; {
 		case l.Name != failed || !l.Crossed:
-		case e.lacksUsers():
+		case e.hasUncountedUsers():
 			l.Undecided, l.Cause = true, causeEnded
 		case r.Books.Sum.Uncounted && !r.AcceptLost:
 			l.Undecided, l.Cause = true, causeLost
@@ -52,10 +52,10 @@ func (e *Ending) Judge(t threshold.Set) {
 		if c.Default && judged.Unmeasured {
 			continue // Unlike a stated threshold, the default also holds if there are no requests.
 		}
-		if t.WarmUp > 0 && judged.Unmeasured && !p.pooled {
+		if t.WarmUp > 0 && judged.Unmeasured && !p.inOtherSteps {
 			judged.Seen += " after the warm-up"
 		}
-		if judged.Unmeasured && !judged.Undecided && !p.pooled && r.State == protocol.JobCancelled {
+		if judged.Unmeasured && !judged.Undecided && !p.inOtherSteps && r.State == protocol.JobCancelled {
 			judged.Undecided, judged.Cause = true, causeEnded // The condition's requests may have been due later.
 		}
 		if t.WarmUp > 0 && !r.State.Terminal() {
@@ -68,7 +68,7 @@ func (e *Ending) Judge(t threshold.Set) {
 			judged = e.abortOf(p)
 			judged.Range = judged.Range.With(whole) // The load has continued for a moment after the abort.
 		} else {
-			p.weighLoss(&e.Thresholds[slices.IndexFunc(e.Thresholds, isWorkerLost)])
+			p.applyLossLimit(&e.Thresholds[slices.IndexFunc(e.Thresholds, isWorkerLost)])
 		}
 		e.Thresholds = append(e.Thresholds, judged)
 		e.limitsErrors = e.limitsErrors || c.Default || c.Selector == "" && c.CountsErrors()
@@ -83,7 +83,7 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 	// does not count as late here. ByInterim says that interim totals, which may lack some workers, caused the abort.
 	aborted, wereLate := *e.Aborted, e.Result.Lateness.Max() > stats.DefaultConfig().ClosingTolerance || e.ByInterim
 	if aborted.InFlight { // The abort has interrupted the hanging requests, so the final response times lack them.
-		times := repeated(time.Duration(p.condition.Limit*(1+2*stats.RelativeError)), p.Counts.Interrupted)
+		times := uniformSketch(time.Duration(p.condition.Limit*(1+2*stats.RelativeError)), p.Counts.Interrupted)
 		times.Merge(p.Times)
 		p.Times = times
 	}
@@ -99,7 +99,7 @@ func (e *Ending) abortOf(p *part) results.Threshold {
 	})
 	final := p.judge("refused_results", causeLost, causeLate, causeStall)
 	switch {
-	case isCertain(&final) && e.Result.State.Terminal(), !wereLate && !isLacking && final.Cause != causeStall:
+	case isViolation(&final) && e.Result.State.Terminal(), !wereLate && !isLacking && final.Cause != causeStall:
 	case !e.Result.State.Terminal():
 		aborted.Undecided, aborted.Cause = true, causeEnded
 		aborted.Meaning = "no result has come: this figure is from the abort, and the others may be stale"
@@ -125,7 +125,7 @@ func (e *Ending) Measured() *series.Measured {
 // results are those that the gate has not counted, because a lost worker has reported them too late.
 func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []results.Threshold {
 	sum, requests := &r.Books.Sum, sumOf(r)
-	lost := less(unsent(sum), neverDue(r, r.Books.Lines)) + sum.Refused.Sent()
+	lost := subOrZero(unsent(sum), neverDue(r, r.Books.Lines)) + sum.Refused.Sent()
 	whyLost := "too many requests were not sent: workers were lost, or never started them"
 	if sum.Refused.Sent() > 0 { // The responses to refused results are in no figure, and may hide any failure.
 		whyLost = "too many requests were not sent or not measured: workers were lost"
@@ -154,12 +154,12 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		},
 		// absenceIn returns for how long virtual users should have run but did not.
 		lostShare(t.WorkerLost, lost, r.Planned, absenceIn(r, r.Books.Lines), whyLost),
-		share(noResources, t.NoResources, sum.Applied.NoResources, r.Planned,
+		share(causeNoResources, t.NoResources, sum.Applied.NoResources, r.Planned,
 			"the load generator had too few files, ports or memory: requests were not sent"),
 	}
 	// excused is the number of errors that a stall of the load generator may have caused.
 	excused := uint64(stallOf(&r.Measures, requests.Applied.Unknown, t.SendLagP99, 0, 1).Excused)
-	fewest := failures(less(errors, excused))
+	fewest := failures(subOrZero(errors, excused))
 	for i := range all {
 		l := &all[i]
 		l.Default = !t.Stated[l.Name]

@@ -44,7 +44,7 @@ func uncertainties() []uncertainty {
 		{causeEnded, lacks, "no result has come, and the time series has the times of quick failures", quickFailures},
 		{causeLate, unreliable, "requests are counted, but it is not known when they were sent", lateResults},
 		{"late_start", unreliable, "some load has started late, which may explain the low rate", lateStart},
-		{noResources, unreliable, "the load generator had too few files, ports or memory", lackedResources},
+		{causeNoResources, unreliable, "the load generator had too few files, ports or memory", lackedResources},
 		{causeStall, unreliable, "the load generator has stalled during some of these requests", stalled},
 	}
 }
@@ -76,16 +76,16 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 		// Unplaced has the requests that are not in the part's counts, but may belong there.
 		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result))
 	}
-	if c.Iteration && !known.exact {
+	if c.Iteration && !known.hasAllRequests {
 		ended, _ := p.sum(func(l *stats.Line) uint64 { return l.Applied.Measured() })
-		p.untimed = less(uint64(ended), p.Times.Count())
+		p.untimed = subOrZero(uint64(ended), p.Times.Count())
 	}
 	iterates := e.Result.HasIterations() || // The result does not show the steps of a workflow that never started.
 		slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Iterations })
 	if c.Figure == threshold.SentRate && (iterates || len(c.Tagged) > 0) && hasShards(e.Result) {
 		p.countInArrivals()
 	}
-	p.Planned += min(p.absence().requests(p.Counts.Sent()), math.MaxUint64)
+	p.Planned += min(p.lostUserTime().requests(p.Counts.Sent()), math.MaxUint64)
 	return p
 }
 
@@ -127,14 +127,14 @@ func refusedTimes(p *part) (g threshold.Gap, isTolerated bool) {
 func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	unreported, _ := p.sum(func(l *stats.Line) uint64 { return l.Unknown + l.Missing })
 	_, n := p.sum(func(l *stats.Line) uint64 {
-		return less(unsent(l), neverDue(p.result, []stats.Line{*l})) + l.Unknown + l.Missing
+		return subOrZero(unsent(l), neverDue(p.result, []stats.Line{*l})) + l.Unknown + l.Missing
 	})
 	// Uncounted says that a shard may have executed any number of further arrivals.
 	if slices.ContainsFunc(p.lines, func(l stats.Line) bool { return l.Uncounted }) {
 		n, unreported = math.Inf(1), math.Inf(1)
 	}
 	lost, _, planned := p.arrivals()
-	absent := p.absence()
+	absent := p.lostUserTime()
 	g = threshold.Unknown(n + absent.requests(p.Counts.Sent()))
 	isWithin := max((float64(lost)+unreported)/float64(max(planned, 1)), absent.share()) <= p.limits.WorkerLost
 	// The windows do not tell for how long users would have run without the loss of their worker.

@@ -22,7 +22,7 @@ import (
 // workflows wf (100 requests a second) and pay (one a second), and a warm-up of two seconds.
 func withStall(n int, took time.Duration) *Ending {
 	count := 0
-	return divided(func(_ string, s *load.Sample) {
+	return jobWithWarmUp(func(_ string, s *load.Sample) {
 		if s.Planned == core.Instant(5*time.Second) {
 			s.Sent = s.Sent.Add(time.Second)
 		}
@@ -62,7 +62,7 @@ func TestAStallDoesNotHideABrokenTarget(t *testing.T) {
 func TestAStallInFlightExcusesOnlyTimeouts(t *testing.T) {
 	codes := map[stats.Outcome]int{stats.Failed: exitcode.Failed, stats.Unknown: exitcode.Unreliable}
 	for outcome, want := range codes {
-		e := divided(func(workflow string, s *load.Sample) {
+		e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 			if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
 				s.Outcome, s.Status = outcome, 500
 			}
@@ -90,7 +90,7 @@ func TestALostWorkerDoesNotHideABrokenTarget(t *testing.T) {
 // Without the gate's totals, the time series cannot tell which failures belong to the warm-up.
 func TestTheSeriesAloneDoesNotFailARunWithAWarmUp(t *testing.T) {
 	for warmUp, want := range map[time.Duration]int{0: exitcode.Failed, time.Second: exitcode.Incomplete} {
-		e := divided(func(workflow string, s *load.Sample) {
+		e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 			if workflow == "wf" {
 				s.Outcome, s.Status = stats.Failed, 500
 			}
@@ -105,7 +105,7 @@ func TestTheSeriesAloneDoesNotFailARunWithAWarmUp(t *testing.T) {
 // A request that fails quickly without a response does not count as a response time, even if only the time series is
 // known.
 func TestAQuickFailureInTheSeriesIsNoResponseTime(t *testing.T) {
-	e := divided(func(workflow string, s *load.Sample) {
+	e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 		if workflow == "pay" {
 			s.Outcome, s.Status, s.End = stats.Failed, 0, s.Sent.Add(900*time.Millisecond)
 		}
@@ -118,7 +118,7 @@ func TestAQuickFailureInTheSeriesIsNoResponseTime(t *testing.T) {
 func TestAGeneratorStallCannotSatisfyALowerBoundOnResponseTimes(t *testing.T) {
 	for text, want := range map[string]int{"max >= 400ms": exitcode.Unreliable, "max < 2s": exitcode.OK} {
 		count := 0
-		e := judgedBy(t, divided(func(_ string, s *load.Sample) {
+		e := judgedBy(t, jobWithWarmUp(func(_ string, s *load.Sample) {
 			count++
 			if count == 500 {
 				s.Sent, s.End = s.Sent.Add(time.Second), s.End.Add(time.Second)
@@ -131,7 +131,7 @@ func TestAGeneratorStallCannotSatisfyALowerBoundOnResponseTimes(t *testing.T) {
 func TestATimeoutNeverPassesALimitThatItHasReached(t *testing.T) {
 	for seconds := 1; seconds <= 60; seconds++ {
 		count := 0
-		e := divided(func(_ string, s *load.Sample) {
+		e := jobWithWarmUp(func(_ string, s *load.Sample) {
 			count++
 			if count%5 == 0 {
 				s.Outcome, s.Status = stats.Unknown, 0
@@ -155,7 +155,7 @@ func TestTheDefaultCoversErrorsWithoutAStatedLimit(t *testing.T) {
 		"error_rate{wf} < 11%": "\npassed: all thresholds hold\n",
 	} {
 		count := 0
-		e := divided(func(workflow string, s *load.Sample) {
+		e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 			count++
 			if workflow == "wf" && count%10 == 0 {
 				s.Outcome, s.Status = stats.Failed, 503
@@ -173,7 +173,7 @@ func TestTheDefaultCoversErrorsWithoutAStatedLimit(t *testing.T) {
 func TestInterruptedRequestsMayHaveFailed(t *testing.T) {
 	for every, want := range map[int]int{25: exitcode.Incomplete, 200: exitcode.OK} {
 		count := 0
-		e := judgedBy(t, divided(func(_ string, s *load.Sample) {
+		e := judgedBy(t, jobWithWarmUp(func(_ string, s *load.Sample) {
 			count++
 			if count%every == 0 {
 				s.Outcome, s.Status = stats.Interrupted, 0

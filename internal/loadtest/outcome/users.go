@@ -28,14 +28,14 @@ func absenceIn(r *protocol.JobResult, lines []stats.Line) (a absence) {
 	return a
 }
 
-// absence returns the absence of users after the warm-up, in the part of a job that a threshold is about. As with lost
-// arrivals, all lost time is attributed to the time after the warm-up.
-func (p *part) absence() absence {
+// lostUserTime returns the absence of users after the warm-up, in the part of a job that a threshold is about. As with
+// lost arrivals, all lost time is attributed to the time after the warm-up.
+func (p *part) lostUserTime() absence {
 	a := absenceIn(p.result, p.lines)
 	for i := range p.lines {
 		l := &p.lines[i]
 		// p.course is the job's time series, which shows how much of a workflow fell into the warm-up.
-		a.planned = less(a.planned, uint64(float64(l.UserTime)*p.course.WarmUpShare(l.Workflow, p.warmUp)))
+		a.planned = subOrZero(a.planned, uint64(float64(l.UserTime)*p.course.WarmUpShare(l.Workflow, p.warmUp)))
 	}
 	a.planned = max(a.planned, a.lost)
 	return a
@@ -63,8 +63,9 @@ func (a absence) requests(sent uint64) float64 {
 	return math.Ceil(float64(sent) * float64(a.lost) / float64(a.planned-a.lost))
 }
 
-// lacksUsers reports whether users may have sent any number of further requests, because the job has no final result.
-func (e *Ending) lacksUsers() bool {
+// hasUncountedUsers reports whether users may have sent any number of further requests, because the job has no final
+// result.
+func (e *Ending) hasUncountedUsers() bool {
 	// A plan is Closed if it has a fixed number of users in place of a rate.
 	isUncounted := func(p results.Plan) bool { return p.Closed && p.Planned == 0 }
 	return !e.Result.State.Terminal() && slices.ContainsFunc(e.Plan, isUncounted)

@@ -19,7 +19,7 @@ import (
 // withUsers returns the job of the helper divided, with virtual users: the workflow wf has 1,000 user-seconds, and the
 // workflow pay has 10. The arguments wf and pay say how much of that time was lost or stalled, in milliseconds.
 func withUsers(wf, pay stats.Line, change func(string, *load.Sample)) *Ending {
-	e := divided(change)
+	e := jobWithWarmUp(change)
 	r := e.Result
 	wf.Workflow, wf.UserTime, wf.Applied = "wf", 1_000_000, r.Workflows[1].Totals
 	pay.Workflow, pay.UserTime, pay.Applied = "pay", 10_000, r.Workflows[0].Totals
@@ -109,7 +109,7 @@ func TestLatencyThatAWorkersStallExplainsIsUnreliableNotFailed(t *testing.T) {
 	for stalled, want := range map[time.Duration]int{
 		0: exitcode.Failed, time.Second: exitcode.Failed, 6 * time.Second: exitcode.Unreliable,
 	} {
-		e := divided(func(workflow string, s *load.Sample) {
+		e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 			if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
 				s.End = s.End.Add(6 * time.Second)
 			}
@@ -123,7 +123,7 @@ func TestLatencyThatAWorkersStallExplainsIsUnreliableNotFailed(t *testing.T) {
 
 // A request that has hung for 4 s, until its worker interrupted it, still counts for the thresholds.
 func TestARequestThatHungAtAHandoverIsNotForgotten(t *testing.T) {
-	e := divided(func(workflow string, s *load.Sample) {
+	e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 		if workflow == "pay" && s.Planned == core.Instant(5*time.Second) {
 			s.End, s.Outcome, s.Status = s.End.Add(4*time.Second), stats.Interrupted, 0
 		}
@@ -134,7 +134,7 @@ func TestARequestThatHungAtAHandoverIsNotForgotten(t *testing.T) {
 }
 
 func TestAThresholdOnIterationsLeavesOutSingleRequests(t *testing.T) {
-	e := divided(func(workflow string, s *load.Sample) {
+	e := jobWithWarmUp(func(workflow string, s *load.Sample) {
 		if workflow == "pay" {
 			s.End = s.End.Add(4 * time.Second)
 		}

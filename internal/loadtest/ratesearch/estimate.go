@@ -32,9 +32,9 @@ var (
 const (
 	// mishap is the probability that a step is an outlier that says nothing about the target.
 	mishap = 0.04
-	// systematic is the factor that widens the interval for a systematic error: a step is too short to show what a
+	// systematicError is the factor that widens the interval for a systematic error: a step is too short to show what a
 	// queue does after minutes.
-	systematic = 1.01
+	systematicError = 1.01
 )
 
 // estimate returns the highest rate that holds, which is probably between low and high. A bad request is one that is
@@ -61,7 +61,7 @@ func estimate(low, high float64, steps []Step) Estimate {
 		}
 	}
 	at := func(share float64) float64 { return math.Exp(first + resolution*quantile(sum, share)) }
-	return Estimate{Rate: at(0.5), Low: at(0.025) / systematic, High: at(0.975) * systematic}
+	return Estimate{Rate: at(0.5), Low: at(0.025) / systematicError, High: at(0.975) * systematicError}
 }
 
 // weigh multiplies the probability of each candidate rate by the likelihood of the step's result, assuming that the

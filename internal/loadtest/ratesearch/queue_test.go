@@ -9,15 +9,15 @@ import (
 // queue simulates the target of a load test, with a known capacity: requests wait for one of its servers. Its time is
 // virtual.
 type queue struct {
-	servers int
-	service time.Duration // how long a server needs for a request, on average
-	arrive  bool          // arrivals are random, like independent users: M/D/n
-	random  bool          // service times are random too, with an exponential distribution: M/M/n
-	limit   time.Duration // the limit on the p99
-	errors  float64       // share of the requests that fail, at any rate
-	slow    time.Duration // extra time of each response, which occupies no server
-	endless bool          // run does not count growing response times as a failure
-	sends   float64       // arrivals a second that the load generator can send; 0: any
+	servers        int
+	service        time.Duration // how long a server needs for a request, on average
+	randomArrivals bool          // arrivals are random, like independent users: M/D/n
+	randomService  bool          // service times are random too, with an exponential distribution: M/M/n
+	limit          time.Duration // the limit on the p99
+	errors         float64       // share of the requests that fail, at any rate
+	slow           time.Duration // extra time of each response, which occupies no server
+	endless        bool          // run does not count growing response times as a failure
+	maxSendRate    float64       // arrivals a second that the load generator can send; 0: any
 }
 
 func (q queue) capacity() float64 { return float64(q.servers) / q.service.Seconds() }
@@ -26,9 +26,9 @@ func (q queue) capacity() float64 { return float64(q.servers) / q.service.Second
 func (q queue) highest() float64 {
 	late, rounds := q.late, 40
 	switch {
-	case !q.arrive:
+	case !q.randomArrivals:
 		return q.capacity()
-	case !q.random:
+	case !q.randomService:
 		late, rounds = q.lateAfterHours, 10
 	}
 	low, high := 0.0, q.capacity()
@@ -81,7 +81,7 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 	s, last, late, whole := Step{Rate: d.Rate, Confirms: d.Confirms}, length, 0.0, 0.0
 	for i := 0; at < length; i++ {
 		service := q.service.Seconds()
-		if q.random {
+		if q.randomService {
 			service *= random.ExpFloat64()
 		}
 		first := 0
@@ -91,8 +91,8 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 			}
 		}
 		sent := at
-		if q.sends > 0 {
-			sent = max(at, float64(i)/q.sends)
+		if q.maxSendRate > 0 {
+			sent = max(at, float64(i)/q.maxSendRate)
 		}
 		free[first] = max(sent, free[first]) + service
 		end := free[first] + q.slow.Seconds()
@@ -108,7 +108,7 @@ func (q queue) run(d Decision, random *rand.Rand) Step {
 			s.Answered++
 			sums[k], counts[k] = sums[k]+end-at, counts[k]+1
 		}
-		if q.arrive {
+		if q.randomArrivals {
 			at += random.ExpFloat64() / d.Rate
 		} else {
 			at = float64(i+1) / d.Rate

@@ -27,8 +27,8 @@ const plannedSteps = 12
 // not on measuring.
 func (c Config) Waiting() time.Duration { return plannedSteps * 2 * c.Journey }
 
-// measuring returns the time available for measuring, from which the lengths of steps are derived.
-func (c Config) measuring() time.Duration { return max(c.For-c.Waiting(), min(c.For, MinTime)) }
+// measuringTime returns the time available for measuring, from which the lengths of steps are derived.
+func (c Config) measuringTime() time.Duration { return max(c.For-c.Waiting(), min(c.For, MinTime)) }
 
 // MinTime is the shortest time for a search, without Config.Waiting.
 const MinTime = 20 * time.Second
@@ -71,10 +71,10 @@ type State uint8
 const (
 	Searching State = iota
 	Found
-	NoneHolds   // not even the lowest rate holds
-	AllHold     // every rate holds, up to Config.Highest or until the time was over
-	Generator   // the target sustains the highest rate that the load generator can send
-	Unconfirmed // what held in short steps has failed in a longer one, and the time is over
+	NoneHolds        // not even the lowest rate holds
+	AllHold          // every rate holds, up to Config.Highest or until the time was over
+	GeneratorLimited // the target sustains the highest rate that the load generator can send
+	Unconfirmed      // what held in short steps has failed in a longer one, and the time is over
 )
 
 // Decision is what comes next, and what is known so far.
@@ -125,13 +125,13 @@ func narrow(c Config, steps []Step) Decision {
 	case b.generatorLimits():
 		d.Rate = math.Sqrt(max(held, late/16) * late)
 		if held > 0 && late < closeToGenerator*held || late <= c.Lowest {
-			d.State = Generator
+			d.State = GeneratorLimited
 		}
 	case failed > 0 && held > 0:
 		near = true
 		d.Estimate = estimate(held, failed, steps)
 		d.Rate = min(nextNear(d.Estimate, held, failed, steps), 2*held, failed)
-		d.Estimate.Rate, d.Low = min(d.Estimate.Rate, failed/systematic), min(d.Low, failed/systematic)
+		d.Estimate.Rate, d.Low = min(d.Estimate.Rate, failed/systematicError), min(d.Low, failed/systematicError)
 		if d.High < precision*d.Low {
 			d.State = Found
 		}
@@ -161,7 +161,7 @@ func narrow(c Config, steps []Step) Decision {
 // lengths returns how long a step takes, and its warm-up. near says that the rate is near the highest rate that holds,
 // where steps are longer.
 func (c Config) lengths(near bool, rate float64) (length, warmUp time.Duration) {
-	all := c.measuring()
+	all := c.measuringTime()
 	length, warmUp = all/45, all/220
 	requests := 4.0 // fewer requests would prove nothing
 	if near {
@@ -225,7 +225,7 @@ func (b bracket) generatorLimits() bool {
 func (b bracket) outOfTime() State {
 	switch {
 	case b.generatorLimits():
-		return Generator
+		return GeneratorLimited
 	case b.failed > 0 && b.held == 0:
 		return NoneHolds
 	case b.failed > 0:

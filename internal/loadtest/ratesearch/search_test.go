@@ -74,9 +74,9 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 		{"4 servers, 20 ms, and a high limit", queue{servers: 4, service: 20 * ms, limit: time.Second}, 1, 0.95},
 		{"10 servers, 50 ms", queue{servers: 10, service: 50 * ms, limit: 200 * ms}, 1, 1},
 		{"1 server, 2 ms", queue{servers: 1, service: 2 * ms, limit: 50 * ms}, 1, 1},
-		{"M/M/16", queue{servers: 16, service: 10 * ms, limit: 200 * ms, arrive: true, random: true}, 0.95, 0.95},
-		{"M/D/16", queue{servers: 16, service: 10 * ms, limit: 200 * ms, arrive: true}, 0.95, 0.95},
-		{"M/M/4", queue{servers: 4, service: 20 * ms, limit: 200 * ms, arrive: true, random: true}, 0.3, 0.8},
+		{"M/M/16", queue{servers: 16, service: 10 * ms, limit: 200 * ms, randomArrivals: true, randomService: true}, 0.95, 0.95},
+		{"M/D/16", queue{servers: 16, service: 10 * ms, limit: 200 * ms, randomArrivals: true}, 0.95, 0.95},
+		{"M/M/4", queue{servers: 4, service: 20 * ms, limit: 200 * ms, randomArrivals: true, randomService: true}, 0.3, 0.8},
 	} {
 		truth, near, inside := c.queue.highest(), 0, 0
 		for seed := range seeds {
@@ -128,9 +128,9 @@ func TestASearchGoesDownFromARateThatIsTooHigh(t *testing.T) {
 }
 
 func TestSearchReportsASaturatedLoadGenerator(t *testing.T) {
-	fast := queue{servers: 1, service: 10 * time.Microsecond, limit: 200 * time.Millisecond, sends: 3000}
+	fast := queue{servers: 1, service: 10 * time.Microsecond, limit: 200 * time.Millisecond, maxSendRate: 3000}
 	d, _ := search(t, config(), fast, 1)
-	require.Equal(t, Generator, d.State)
+	require.Equal(t, GeneratorLimited, d.State)
 	require.InEpsilon(t, 3000, d.Estimate.Rate, 0.25)
 	require.True(t, math.IsInf(d.High, 1), "the target may sustain a higher rate")
 }

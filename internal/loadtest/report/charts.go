@@ -59,8 +59,8 @@ func shownPoints(s *series.Series) int {
 	return n
 }
 
-// width returns the length of the shown points, in intervals of the series.
-func width(s *series.Series) float64 {
+// shownIntervals returns the length of the shown points, in intervals of the series.
+func shownIntervals(s *series.Series) float64 {
 	return min(float64(shownPoints(s)), max(s.LengthMS/s.StepMS, 0.01))
 }
 
@@ -127,7 +127,7 @@ func occurs(points []series.Point, count func(*series.Point) uint64) bool {
 	return false
 }
 
-func totalText(n float64) string { return "total " + grouped(uint64(math.Round(n))) }
+func totalText(n float64) string { return "total " + withCommas(uint64(math.Round(n))) }
 
 func rateChart(d *results.Document) chart {
 	s := d.Series
@@ -152,7 +152,7 @@ func rateChart(d *results.Document) chart {
 			Rest: "avg " + mean(d, total(d, s.Points, planned)),
 		})
 	}
-	c.draw(width(s), perSecond())
+	c.draw(shownIntervals(s), perSecond())
 	return c
 }
 
@@ -211,7 +211,7 @@ func latencyChart(d *results.Document) chart {
 	if q.Count == 0 {
 		c.Empty = "Nothing was measured."
 	}
-	c.draw(width(s), milliseconds())
+	c.draw(shownIntervals(s), milliseconds())
 	return c
 }
 
@@ -230,7 +230,7 @@ func delayChart(d *results.Document) chart {
 	if q.Count == 0 {
 		c.Empty = "Nothing was measured."
 	}
-	c.draw(width(s), milliseconds())
+	c.draw(shownIntervals(s), milliseconds())
 	return c
 }
 
@@ -280,7 +280,7 @@ func errorChart(d *results.Document) chart {
 	if len(c.Lines) == 0 {
 		c.Empty = "No errors."
 	}
-	c.draw(width(s), perSecond())
+	c.draw(shownIntervals(s), perSecond())
 	return c
 }
 
@@ -336,9 +336,9 @@ func groupCharts(d *results.Document, lines []series.Line) []chart {
 	}
 	for i := range out {
 		if out[i].Lines[0].Rest != "" {
-			out[i].draw(width(s), perSecond())
+			out[i].draw(shownIntervals(s), perSecond())
 		} else {
-			out[i].draw(width(s), milliseconds())
+			out[i].draw(shownIntervals(s), milliseconds())
 		}
 	}
 	return out

@@ -13,7 +13,7 @@ import (
 )
 
 //go:embed assets/highest.html
-var highestText string
+var highestTemplate string
 
 // highest is the section of the HTML report about a search for the highest rate that the target sustains.
 type highest struct {
@@ -32,7 +32,7 @@ func highestOf(d *results.Document) *highest {
 	if found == nil {
 		return nil
 	}
-	h := &highest{HighestRate: found, Answer: outcome.HighestAnswer(found)}
+	h := &highest{HighestRate: found, Answer: outcome.DescribeHighest(found)}
 	h.ByRate = slices.SortedStableFunc(slices.Values(found.Steps), func(a, b results.RateStep) int {
 		return cmp.Compare(a.Rate, b.Rate)
 	})

@@ -36,7 +36,7 @@ func TestPictures(t *testing.T) {
 	b, found := browser.Find()
 	require.True(t, found, "pictures need Chromium: apt-get install chromium")
 	page := filepath.Join(target, "report.html")
-	require.NoError(t, os.WriteFile(page, []byte(written(t, sample())), 0o644))
+	require.NoError(t, os.WriteFile(page, []byte(renderPage(t, sample())), 0o644))
 	require.NoError(t, b.PDF(t.Context(), "file://"+page, filepath.Join(target, "report.pdf")))
 
 	now := running()

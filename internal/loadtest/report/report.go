@@ -31,7 +31,7 @@ var (
 )
 
 var pages = template.Must(template.New("page").Funcs(template.FuncMap{
-	"grouped": grouped, "perSecond": results.PerSecond, "duration": orDash,
+	"grouped": withCommas, "perSecond": results.PerSecond, "duration": orDash,
 	"share": share, "seconds": seconds, "bytes": outcome.Bytes,
 	"join":         strings.Join,
 	"run":          outcome.Duration,
@@ -40,7 +40,7 @@ var pages = template.Must(template.New("page").Funcs(template.FuncMap{
 	"percent":      func(share float64) string { return fmt.Sprintf("%.3g %%", 100*share) },
 	"minus":        func(a, b float64) float64 { return a - b },
 	"sum":          results.Sum,
-}).Parse(pageText + highestText))
+}).Parse(pageText + highestTemplate))
 
 // page is what the template shows.
 type page struct {
@@ -112,7 +112,7 @@ func pageOf(whole *results.Document) *page {
 		Times: quantilesOf(d), Highest: highestOf(d), Notes: whole.MeasuredNotes(), Problems: outcome.Problems(whole),
 	}
 	for i := range d.Thresholds {
-		if t := &d.Thresholds[i]; t.Crossed || !t.IsMinor() {
+		if t := &d.Thresholds[i]; t.Crossed || !t.IsBuiltInDefault() {
 			p.Limits = append(p.Limits, t)
 		} else {
 			p.Held++
@@ -120,8 +120,8 @@ func pageOf(whole *results.Document) *page {
 	}
 	if s := d.Series; len(p.Charts) > 0 {
 		p.Points = strings.Join(pointTimes(s), "|")
-		p.WarmUp = math.Round(1000*min(warmUpSteps(d)/width(s), 1)) / 10
-		p.Ticks = timeTicks(time.Duration(width(s) * s.StepMS * float64(time.Millisecond)))
+		p.WarmUp = math.Round(1000*min(warmUpSteps(d)/shownIntervals(s), 1)) / 10
+		p.Ticks = timeTicks(time.Duration(shownIntervals(s) * s.StepMS * float64(time.Millisecond)))
 	}
 	return p
 }
@@ -157,12 +157,12 @@ func tilesOf(d *results.Document) []tile {
 	}
 	planned := "sent"
 	if d.Planned > 0 { // 0 means unknown, as in a closed plan
-		planned = fmt.Sprintf("of %s planned", grouped(d.Planned))
+		planned = fmt.Sprintf("of %s planned", withCommas(d.Planned))
 	}
 	if d.Iterations != nil {
-		planned = fmt.Sprintf("in %s iterations", grouped(d.Iterations.Started()))
+		planned = fmt.Sprintf("in %s iterations", withCommas(d.Iterations.Started()))
 	}
-	out := []tile{{"Requests", grouped(d.Requests), planned, ""}}
+	out := []tile{{"Requests", withCommas(d.Requests), planned, ""}}
 	if s := d.Series; s != nil && s.LengthMS > 0 {
 		rate := number(d.Rate)
 		if d.Rate == 0 && d.Measured == nil { // results of older versions have no rate
@@ -170,7 +170,7 @@ func tilesOf(d *results.Document) []tile {
 		}
 		note := "sent"
 		if d.Live != nil && d.Live.InFlight > 0 {
-			note += ", " + grouped(d.Live.InFlight) + " in flight"
+			note += ", " + withCommas(d.Live.InFlight) + " in flight"
 		}
 		out = append(out, tile{"Rate", rate + "/s", note, ""})
 	}
@@ -178,7 +178,7 @@ func tilesOf(d *results.Document) []tile {
 		out = append(out, tile{"Throughput", number(d.Throughput) + "/s", "responses", ""})
 	}
 	return append(out,
-		tile{"Errors", share(bad, d.Ended()), grouped(bad) + " requests", class},
+		tile{"Errors", share(bad, d.Ended()), withCommas(bad) + " requests", class},
 		tile{"p50", orDash(d.Latency.P50), "response time", ""},
 		tile{"p95", orDash(d.Latency.P95), "response time", ""},
 		tile{"p99", orDash(d.Latency.P99), "response time", ""},

@@ -19,8 +19,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// written returns the HTML report, the page, of a results document.
-func written(t *testing.T, d *results.Document) string {
+// renderPage returns the HTML report, the page, of a results document.
+func renderPage(t *testing.T, d *results.Document) string {
 	t.Helper()
 	var out strings.Builder
 	require.NoError(t, report.Write(&out, d))
@@ -28,7 +28,7 @@ func written(t *testing.T, d *results.Document) string {
 }
 
 func TestPageNamesWhatHappened(t *testing.T) {
-	text := written(t, sample())
+	text := renderPage(t, sample())
 	for _, part := range []string{
 		"<h1>Checkout, spring release</h1>", ">failed<", "59,730", "too many requests failed", "status 503",
 		"By workflow", "By datacenter", "worker-us-east-2", "p99{search} &lt; 400ms",
@@ -43,21 +43,21 @@ func TestPageNamesWhatHappened(t *testing.T) {
 func TestAPageWithoutAVerdictSaysSo(t *testing.T) {
 	d := sample()
 	d.ExitCode = exitcode.Unreliable
-	require.Contains(t, written(t, d), ">no verdict<")
+	require.Contains(t, renderPage(t, d), ">no verdict<")
 }
 
 func TestAPassWithErrorsIsNotGreen(t *testing.T) {
 	d := sample()
 	d.ExitCode, d.UncheckedErrors, d.Reason = exitcode.OK, 0.88, "88% of the requests failed"
-	require.Contains(t, written(t, d), `"badge warn">passed<`)
-	require.Contains(t, written(t, d), ">88% of the requests failed<")
+	require.Contains(t, renderPage(t, d), `"badge warn">passed<`)
+	require.Contains(t, renderPage(t, d), ">88% of the requests failed<")
 }
 
 func TestChartsMarkTheWarmUpAndTheirLegendsLeaveItOut(t *testing.T) {
 	d := sample()
 	d.WarmUpMS, d.Measured = d.Series.LengthMS/4, results.MeasuredOf(d)
 	d.Measured.Latency.P90, d.Measured.Rate = new(777.0), 333
-	page := written(t, d)
+	page := renderPage(t, d)
 	require.Regexp(t, `class="warm-up" style="width:25(\.\d)?%"`, page)
 	require.Regexp(t, `>p90<output data-v="[^"]*">777`, page)
 	require.Regexp(t, `>sent<output data-v="[^"]*">avg 333`, page)
@@ -83,7 +83,7 @@ func TestUserTextIsEscaped(t *testing.T) {
 	require.Equal(t, hostile, d.Name)
 	require.Contains(t, d.Series.Points[100].Errors, hostile)
 
-	page := written(t, &d)
+	page := renderPage(t, &d)
 	require.NotContains(t, page, "<img")
 	require.NotContains(t, page, "<b>{{")
 	require.Equal(t, 1, strings.Count(page, "</script>"))
@@ -93,7 +93,7 @@ func TestUserTextIsEscaped(t *testing.T) {
 
 // A report is opened years later, on a machine without a network.
 func TestPageLoadsNothing(t *testing.T) {
-	page := written(t, sample())
+	page := renderPage(t, sample())
 	require.Contains(t, page, `<span class="soft">team=payment</span>`)
 	require.Contains(t, page, `content="default-src &#39;none&#39;;`)
 	for _, loading := range []string{`src\s*=`, `href\s*=`, `url\(`, `@import`, `fetch\(`, `<link`} {
@@ -108,7 +108,7 @@ func TestBrowserRunsTheScript(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "report.html")
 	// Add a second script, which the policy must refuse.
 	refused := `<script>document.title = "a foreign script ran"</script>`
-	page := strings.Replace(written(t, sample()), "</body>", refused+"</body>", 1)
+	page := strings.Replace(renderPage(t, sample()), "</body>", refused+"</body>", 1)
 	require.NoError(t, os.WriteFile(path, []byte(page), 0o600))
 	text, err := b.Text(t.Context(), "file://"+path, time.Minute)
 	require.NoError(t, err)
@@ -119,10 +119,10 @@ func TestBrowserRunsTheScript(t *testing.T) {
 func TestOldOrEmptyResultsHaveAPage(t *testing.T) {
 	old := sample()
 	old.Series, old.Started, old.Plan, old.Version = nil, nil, nil, 0
-	require.Contains(t, written(t, old), "no time series")
+	require.Contains(t, renderPage(t, old), "no time series")
 
 	empty := &results.Document{Job: "j1", Name: "never started", State: "FAILED", ExitCode: 1, Message: "no worker"}
-	text := written(t, empty)
+	text := renderPage(t, empty)
 	require.Contains(t, text, "no worker")
 	require.NotContains(t, text, "NaN")
 	require.NotContains(t, text, "Inf")
@@ -142,7 +142,7 @@ func TestChartsOfVeryShortJobs(t *testing.T) {
 			s.Datacenters[i].Points = s.Datacenters[i].Points[:n]
 			s.Datacenters[i].Points[0].P99 = nil
 		}
-		text := written(t, d)
+		text := renderPage(t, d)
 		require.NotContains(t, text, "NaN")
 		require.NotContains(t, text, "Inf")
 		require.Contains(t, text, `d="M`)
@@ -153,10 +153,10 @@ func TestChartsOfVeryShortJobs(t *testing.T) {
 func TestPageOfARunningJobSaysWhatIsKnown(t *testing.T) {
 	d := sample()
 	d.State, d.Live, d.Planned = "RUNNING", &results.Live{}, 0
-	text := written(t, d)
+	text := renderPage(t, d)
 	require.NotContains(t, text, "of 0 planned")
 	require.NotContains(t, text, "Exit code")
-	require.Contains(t, written(t, sample()), "Exit code")
+	require.Contains(t, renderPage(t, sample()), "Exit code")
 }
 
 // The totals of a running job are newer than the points of its time series.
@@ -164,7 +164,7 @@ func TestRatesOfARunningJobIgnoreItsNewerTotals(t *testing.T) {
 	rates := func(newer uint64) []string {
 		d := sample()
 		d.State, d.Complete, d.Rate, d.Requests = "RUNNING", false, 321, d.Requests+newer
-		return regexp.MustCompile(`avg [\d.,k]+|[\d.,k]+/s`).FindAllString(written(t, d), -1)
+		return regexp.MustCompile(`avg [\d.,k]+|[\d.,k]+/s`).FindAllString(renderPage(t, d), -1)
 	}
 	require.Subset(t, rates(0), []string{"321/s", "avg 321"})
 	require.Equal(t, rates(0), rates(5000))
@@ -173,7 +173,7 @@ func TestRatesOfARunningJobIgnoreItsNewerTotals(t *testing.T) {
 func TestOldestResultFileShowsDashesForMissingCounts(t *testing.T) {
 	d, err := results.Read(filepath.Join("../../../testdata/released", "afa659d", "results.json"))
 	require.NoError(t, err)
-	page := written(t, d)
+	page := renderPage(t, d)
 	require.Contains(t, page, `<td class="n">1,039</td><td class="n">–</td>`, "a missing count is a dash, not 0")
 	require.Contains(t, page, `<td class="n">99ms</td><td>COMPLETED</td>`)
 }
@@ -188,7 +188,7 @@ func TestPageOfARateSearchShowsTheLatencyCurveAndItsKnee(t *testing.T) {
 			{Rate: 150, Result: results.StepLate, Reason: "nothing was sent"},
 		},
 	}
-	text := written(t, d)
+	text := renderPage(t, d)
 	for _, part := range []string{
 		"200/s is the highest rate that holds (95 % interval: 190/s to 207/s)", "p99 &lt; 200ms",
 		"at 320/s: p99 was 900ms",
@@ -197,9 +197,9 @@ func TestPageOfARateSearchShowsTheLatencyCurveAndItsKnee(t *testing.T) {
 		require.Contains(t, text, part)
 	}
 	d.HighestRate.Limit = ""
-	require.Contains(t, written(t, d), "200/s so far, between 190/s and 207/s")
+	require.Contains(t, renderPage(t, d), "200/s so far, between 190/s and 207/s")
 	d.HighestRate.Steps, d.HighestRate.Rate, d.HighestRate.High, d.State = nil, 0, nil, "RUNNING"
-	require.Contains(t, written(t, d), "no step has shown yet which rate holds")
+	require.Contains(t, renderPage(t, d), "no step has shown yet which rate holds")
 }
 
 func TestAnInterruptedRunShowsTheErrorsOfItsRequests(t *testing.T) {
@@ -218,7 +218,7 @@ func TestAnInterruptedRunShowsTheErrorsOfItsRequests(t *testing.T) {
 }
 
 func TestACancelledRunHasOneBannerAndNoVerdict(t *testing.T) {
-	page := written(t, &results.Document{
+	page := renderPage(t, &results.Document{
 		State: "CANCELLED", ExitCode: exitcode.Cancelled, Reason: "the run was cancelled",
 		Message: "cancelled: interrupted", Planned: 200, Requests: 134, OK: 134,
 		NotSent: map[string]uint64{"cancelled": 66}, Iterations: &results.Iterations{OK: 46, Interrupted: 21},
@@ -232,20 +232,20 @@ func TestACancelledRunHasOneBannerAndNoVerdict(t *testing.T) {
 
 // The client has lost its gate, so the last state that it knows is RUNNING.
 func TestTheReportOfARunWithoutAResultIsNotLive(t *testing.T) {
-	require.Contains(t, written(t, &results.Document{State: "RUNNING", ExitCode: exitcode.Incomplete}), ">no verdict<")
+	require.Contains(t, renderPage(t, &results.Document{State: "RUNNING", ExitCode: exitcode.Incomplete}), ">no verdict<")
 }
 
 func TestQueueTimeIsShownSeparatelyFromRunTime(t *testing.T) {
 	d := &results.Document{State: "QUEUED", ElapsedMS: 6700, WaitedMS: 6700, Live: &results.Live{Place: 2}}
-	require.Contains(t, written(t, d), "waiting for 6.7s, place 2 in the queue")
+	require.Contains(t, renderPage(t, d), "waiting for 6.7s, place 2 in the queue")
 	d.State, d.ElapsedMS, d.Live = "COMPLETED", 16700, nil
-	require.Contains(t, written(t, d), "ran for 10s, after 6.7s in the queue")
+	require.Contains(t, renderPage(t, d), "ran for 10s, after 6.7s in the queue")
 }
 
 func TestAReportMarksWarmUpFailuresAndFormatsTimes(t *testing.T) {
 	start := time.Date(2026, 11, 25, 14, 2, 0, 0, time.UTC)
 	causes := results.Counts{Causes: []results.Cause{{Cause: "status 503", Count: 1}}}
-	page := written(t, &results.Document{
+	page := renderPage(t, &results.Document{
 		WarmUpMS: 5000, Series: &series.Series{Start: start},
 		Measured: &results.Measured{Workflows: []results.Workflow{{Name: "buy", Counts: causes}}},
 		Failures: []results.Failure{

@@ -17,7 +17,7 @@ func TestTheSamplePageShowsACurrentResult(t *testing.T) {
 	for i := range d.Workflows {
 		d.Workflows[i].Steps = nil // the sample counts its steps in an older format
 	}
-	page := written(t, d)
+	page := renderPage(t, d)
 	require.NotContains(t, page, "An earlier version")
 	if need.Record() != "" {
 		require.NoError(t, os.WriteFile(filepath.Join(need.Record(), "report.html"), []byte(page), 0o644))

@@ -139,13 +139,13 @@ func number(v float64) string {
 	case v >= 1e7:
 		return strconv.FormatFloat(v/1e6, 'g', 4, 64) + "M"
 	case v >= 100:
-		return grouped(uint64(math.Round(v)))
+		return withCommas(uint64(math.Round(v)))
 	}
 	return strconv.FormatFloat(v, 'g', 3, 64)
 }
 
-// grouped returns a count with commas between thousands.
-func grouped(n uint64) string {
+// withCommas returns a count with commas between thousands.
+func withCommas(n uint64) string {
 	text := strconv.FormatUint(n, 10)
 	for i := len(text) - 3; i > 0; i -= 3 {
 		text = text[:i] + "," + text[i:]

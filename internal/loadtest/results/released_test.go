@@ -21,7 +21,7 @@ func TestResultsOfReleasedVersionsAreReadAndWritten(t *testing.T) {
 		path := filepath.Join("../../../testdata/released", name)
 		old, err := os.ReadFile(path)
 		require.NoError(t, err)
-		matches(t, old) // the file matches the JSON schema
+		requireMatchesSchema(t, old) // the file matches the JSON schema
 		d, err := Read(path)
 		require.NoError(t, err)
 		written, err := Encode(d)

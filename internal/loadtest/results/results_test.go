@@ -84,8 +84,8 @@ func TestSchemaIsFresh(t *testing.T) {
 		"stale: run go test ./internal/loadtest/results -run TestSchemaIsFresh -write")
 }
 
-// matches fails the test if a file does not match the schema.
-func matches(t *testing.T, data []byte) {
+// requireMatchesSchema fails the test if a file does not match the schema.
+func requireMatchesSchema(t *testing.T, data []byte) {
 	t.Helper()
 	rules, err := schema(t).Resolve(nil)
 	require.NoError(t, err)
@@ -99,7 +99,7 @@ func TestResultsOfTheReleasedVersionAreReadAndWritten(t *testing.T) {
 	path := filepath.Join("../../../testdata/released", "4fca5a1c", "results.json")
 	old, err := os.ReadFile(path)
 	require.NoError(t, err)
-	matches(t, old)
+	requireMatchesSchema(t, old)
 	d, err := Read(path)
 	require.NoError(t, err)
 	written, err := Encode(d)
@@ -139,7 +139,7 @@ func TestFilesWithoutVersionAreRead(t *testing.T) {
 		require.NotZero(t, d.Planned)
 		data, err := os.ReadFile(path)
 		require.NoError(t, err)
-		matches(t, data)
+		requireMatchesSchema(t, data)
 	}
 }
 
@@ -169,7 +169,7 @@ func TestADocumentIsReadAsItWasWritten(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(data), "\n    {\"planned\":3,\"sent\":0,", "a point has its own line")
 	require.Contains(t, string(data), `"[{},{":2`, "names are unchanged")
-	matches(t, data)
+	requireMatchesSchema(t, data)
 	inPowerShell, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().Bytes(data)
 	require.NoError(t, err)
 	for _, stored := range [][]byte{data, append([]byte("\xef\xbb\xbf"), data...), inPowerShell} {

@@ -43,8 +43,9 @@ func (t *Threshold) Finding() string {
 	return text
 }
 
-// IsMinor reports whether the threshold is a built-in limit at its default value. Views leave it out while it holds.
-func (t *Threshold) IsMinor() bool { return t.Default && !t.isDefaultCondition() }
+// IsBuiltInDefault reports whether the threshold is a built-in limit at its default value. Views leave it out while it
+// holds.
+func (t *Threshold) IsBuiltInDefault() bool { return t.Default && !t.isDefaultCondition() }
 
 // isDefaultCondition reports whether the threshold is the default condition on the error rate. Of all defaults, only
 // that condition has an operator in its Limit; the built-in limits have none.

@@ -28,13 +28,13 @@ func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 				newest += random.IntN(100) // no windows arrive for a while
 			case 1:
 				failed += 3
-				r.failures(stats.Causes{{Outcome: stats.Failed, Name: "refused", Count: failed}})
+				r.recordFailures(stats.Causes{{Outcome: stats.Failed, Name: "refused", Count: failed}})
 			default:
 				newest++
 			}
 			k := max(-5, newest-random.IntN(1+random.IntN(300)))
 			revision := random.Uint32N(4) // each revision has all parts of the earlier revisions
-			r.take(windowOf(int64(k), revision, 1+random.IntN(3), places[:revision+1]...))
+			r.recordWindow(windowOf(int64(k), revision, 1+random.IntN(3), places[:revision+1]...))
 			if random.IntN(3) > 0 {
 				continue
 			}
@@ -48,11 +48,11 @@ func TestPointsAreComputedAgainWhereTheyHaveChanged(t *testing.T) {
 func TestUnchangedPointsAreNotComputedAgain(t *testing.T) {
 	r := New(Config{Window: time.Second})
 	for k := range int64(MaxPoints) {
-		r.take(windowOf(k, 1, 2, two...))
+		r.recordWindow(windowOf(k, 1, 2, twoParts...))
 	}
 	r.Series()
 	require.Less(t, testing.AllocsPerRun(5, func() {
-		r.take(windowOf(MaxPoints-1, 2, 2, two...))
+		r.recordWindow(windowOf(MaxPoints-1, 2, 2, twoParts...))
 		r.Series()
 	}), 200.0, "each line of the series has %d points, too many to recompute", MaxPoints)
 }

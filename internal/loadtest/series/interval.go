@@ -23,16 +23,16 @@ const normal = 1.959964
 // over time. The distribution of response times then maps both bounds to durations (Woodruff, JASA 1952).
 type Interval func(q float64) (low, high time.Duration, ok bool)
 
-// Timed selects which durations are meant: the response times of a workflow's requests or of one of its steps, or the
-// durations of its iterations.
-type Timed struct {
+// TimeSelector selects which durations are meant: the response times of a workflow's requests or of one of its steps,
+// or the durations of its iterations.
+type TimeSelector struct {
 	Workflow   string // "" stands for all
 	Step       string
 	Iterations bool
 }
 
 // add adds the selected times of a workflow's tally to sum.
-func (of Timed) add(sum *stats.Sketch, workflow string, t *stats.Tally) {
+func (of TimeSelector) add(sum *stats.Sketch, workflow string, t *stats.Tally) {
 	if of.Workflow != "" && of.Workflow != workflow {
 		return
 	}
@@ -46,7 +46,7 @@ func (of Timed) add(sum *stats.Sketch, workflow string, t *stats.Tally) {
 }
 
 // ofCell returns the selected times of a cell, which holds the statistics of one interval of time.
-func (of Timed) ofCell(c *cell) *stats.Sketch {
+func (of TimeSelector) ofCell(c *cell) *stats.Sketch {
 	if of.Iterations {
 		return &c.durations
 	}
@@ -55,7 +55,7 @@ func (of Timed) ofCell(c *cell) *stats.Sketch {
 
 // Intervals returns the confidence intervals for the selected times. It ignores the part of the series before the
 // offset from. If times is not nil, the quantiles are taken from times, and the series only tells how much they vary.
-func (r *Recorder) Intervals(of Timed, from time.Duration, times *stats.Sketch) Interval {
+func (r *Recorder) Intervals(of TimeSelector, from time.Duration, times *stats.Sketch) Interval {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var parts []stats.Sketch
@@ -73,7 +73,7 @@ func (r *Recorder) Intervals(of Timed, from time.Duration, times *stats.Sketch) 
 }
 
 // timesByPoint returns the selected times of each point of the series.
-func (r *Recorder) timesByPoint(of Timed) []stats.Sketch {
+func (r *Recorder) timesByPoint(of TimeSelector) []stats.Sketch {
 	// The table has a line of cells for each workflow and step, and table.steps is the number of points.
 	points, cells := make([]stats.Sketch, r.table.steps), r.table.lines[place{workflow: of.Workflow, step: of.Step}]
 	for i := range cells {

@@ -75,7 +75,7 @@ func (m *Measured) Of(datacenter, workflow string) *Sum {
 }
 
 // Times returns the selected times of all datacenters.
-func (m *Measured) Times(of Timed) *stats.Sketch {
+func (m *Measured) Times(of TimeSelector) *stats.Sketch {
 	var sum stats.Sketch
 	for at, tally := range m.places {
 		of.add(&sum, at.workflow, tally)
@@ -138,7 +138,7 @@ func (t tallies) addWindow(w *stats.Window) {
 // after. A part into which several entries were merged may have requests of much earlier windows, so it counts as
 // warm-up: then mixed is true.
 func (r *Recorder) divide(w *stats.Window, warming, after tallies) (mixed bool) {
-	isAfter := r.since(w.K) >= r.config.WarmUp || r.config.WarmUp == 0
+	isAfter := r.windowStart(w.K) >= r.config.WarmUp || r.config.WarmUp == 0
 	for i := range w.Parts {
 		p, to := &w.Parts[i], warming
 		if isAfter && p.Merged > 0 && r.config.WarmUp > 0 {

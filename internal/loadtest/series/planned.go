@@ -47,7 +47,7 @@ func (r *Recorder) change(all []protocol.WorkflowChange) {
 	}
 	r.changes = len(all)
 	if r.table != nil {
-		r.changed = r.table.first // Recompute all points: a change may be reported after the windows that it affects.
+		r.changedFrom = r.table.first // Recompute all points: a change may be reported after the windows that it affects.
 	}
 }
 
@@ -73,7 +73,7 @@ func (r *Recorder) startDelays() delays {
 			for _, p := range r.recent[i].Parts {
 				switch c := &p.Tally.Counts; {
 				case p.Workflow != name:
-				case r.iterate[name]:
+				case r.hasIterations[name]:
 					due += c.Planned()
 				default:
 					due += max(c.Sent(), c.Started) + c.NotSentTotal()
@@ -92,7 +92,7 @@ func (r *Recorder) startDelays() delays {
 func (r *Recorder) updateDelays() {
 	if now := r.startDelays(); !maps.Equal(now, r.delays) {
 		// The delays decide what was due in each point, so all points are recomputed.
-		r.delays, r.changed = now, r.table.first
+		r.delays, r.changedFrom = now, r.table.first
 	}
 }
 
@@ -115,7 +115,7 @@ func (r *Recorder) planned(at place, step int) *uint64 {
 		if of.datacenter != at.datacenter || at.workflow != "" && of.workflow != at.workflow {
 			continue
 		}
-		if r.iterate[of.workflow] || at.step != "" {
+		if r.hasIterations[of.workflow] || at.step != "" {
 			return nil
 		}
 		known = true
@@ -129,7 +129,7 @@ func (r *Recorder) planned(at place, step int) *uint64 {
 		case known:
 			from, to = min(from, stopped), min(to, stopped)
 		case !r.completed: // the last point may have fewer windows than the others
-			to = min(to, r.newest()-r.since(first)-r.delays[of.workflow])
+			to = min(to, r.newest()-r.windowStart(first)-r.delays[of.workflow])
 		case step == r.table.steps-1:
 			to = max(to, plan.Duration+1)
 		}

@@ -40,25 +40,25 @@ type Recorder struct {
 	ended  chan struct{}
 	end    func() // closes ended
 
-	mu      sync.Mutex
-	plans   map[place]load.Plan // each workflow's whole plan, and its part in each datacenter
-	changes int                 // number of load changes that plans include
-	table   *table              // the sums by place and time step; nil before the first window
-	started map[string]int64    // by workflow: its first window
-	last    map[string]int64    // by workflow: its last window
-	sending map[string]int64    // by workflow: the last window with sends, if its workers report sends
-	iterate map[string]bool     // workflows whose arrivals are iterations
-	steps   map[place]activity  // by workflow and step: the last window with sends
-	delays  delays              // by workflow: how far into its first window its load started
-	causes  map[string]uint64   // failures by cause that the table has counted so far
+	mu            sync.Mutex
+	plans         map[place]load.Plan // each workflow's whole plan, and its part in each datacenter
+	changes       int                 // number of load changes that plans include
+	table         *table              // the sums by place and time step; nil before the first window
+	started       map[string]int64    // by workflow: its first window
+	last          map[string]int64    // by workflow: its last window
+	lastSend      map[string]int64    // by workflow: the last window with sends, if its workers report sends
+	hasIterations map[string]bool     // workflows whose arrivals are iterations
+	steps         map[place]activity  // by workflow and step: the last window with sends
+	delays        delays              // by workflow: how far into its first window its load started
+	causes        map[string]uint64   // failures by cause that the table has counted so far
 
 	completed  bool     // the job has sent all of its load
 	whole      []string // the workflows that have sent all their arrivals
 	stopped    delays   // by workflow: when its load was stopped early; nil until the job has ended
 	hasAllEnds bool     // last is known for each workflow, even if some windows were reduced to their counts; see gap
 
-	rules   []measured.Applied // from the result: how much of each workflow is warm-up
-	rulesOf time.Duration      // the job's warm-up, from which the gate has derived rules
+	warmUpRules []measured.Applied // from the result: how much of each workflow is warm-up
+	rulesWarmUp time.Duration      // the job's warm-up, from which the gate has derived rules
 
 	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
 	parts        int            // total number of parts in recent
@@ -67,9 +67,9 @@ type Recorder struct {
 	warming, measured tallies // sums of the table's windows during the warm-up, and after it
 	mixed             bool    // some statistics count as warm-up only because they were merged; see divide
 
-	points  map[place][]Point // as the last call of Series returned them
-	width   int64             // the table's width, its number of windows in a time step, at that call
-	changed int64             // no window before this index has changed since that call
+	points      map[place][]Point // as the last call of Series returned them
+	width       int64             // the table's width, its number of windows in a time step, at that call
+	changedFrom int64             // no window before this index has changed since that call
 }
 
 // Bounds of the recent windows. A gate changes a window for 5 s by default; a part takes about 2 KB.
@@ -83,8 +83,8 @@ func New(config Config) *Recorder {
 	ended := make(chan struct{})
 	return &Recorder{
 		config: config, plans: plansOf(config), ended: ended, end: sync.OnceFunc(func() { close(ended) }),
-		started: map[string]int64{}, last: map[string]int64{}, sending: map[string]int64{},
-		iterate: map[string]bool{}, steps: map[place]activity{},
+		started: map[string]int64{}, last: map[string]int64{}, lastSend: map[string]int64{},
+		hasIterations: map[string]bool{}, steps: map[place]activity{},
 		causes: map[string]uint64{}, warming: tallies{}, measured: tallies{},
 	}
 }
@@ -98,11 +98,11 @@ func (r *Recorder) Callbacks() client.Callbacks {
 			r.takeWindowSize(s.Incident)
 			r.change(s.Changes)
 			counts, causes, _ := s.InRequests()
-			r.failures(causes.Explain(counts))
+			r.recordFailures(causes.Explain(counts))
 		},
 		Final: func(f protocol.JobResult) {
 			requests := f.InRequests()
-			r.failures(requests.Causes.Explain(requests.Counts))
+			r.recordFailures(requests.Causes.Explain(requests.Counts))
 			r.complete(&f)
 			r.end()
 		},
@@ -125,7 +125,7 @@ func (r *Recorder) complete(result *protocol.JobResult) {
 	r.whole = wholeWorkflows(result, r.plans)
 	if r.table != nil {
 		r.noteMissing(result)
-		r.changed = r.table.first // now it is known where the plan has ended
+		r.changedFrom = r.table.first // now it is known where the plan has ended
 	}
 }
 
@@ -136,7 +136,7 @@ func (r *Recorder) windows(windows []stats.Window) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, w := range windows {
-		r.take(w)
+		r.recordWindow(w)
 	}
 }
 
@@ -148,14 +148,14 @@ func (r *Recorder) gap(g protocol.Gap) {
 		// K is the index of a window.
 		known := slices.ContainsFunc(r.recent, func(o stats.Window) bool { return o.K == w.K })
 		if !known { // Keep a known window: its quantiles are worth more than the gap's newer counts.
-			r.take(stats.Window{K: w.K, Revision: w.Revision, Parts: []stats.Part{{
+			r.recordWindow(stats.Window{K: w.K, Revision: w.Revision, Parts: []stats.Part{{
 				Tally: stats.Tally{Counts: w.InRequests()},
 			}}})
 		}
 	}
 }
 
-func (r *Recorder) take(w stats.Window) {
+func (r *Recorder) recordWindow(w stats.Window) {
 	if r.table == nil {
 		if r.config.Window <= 0 {
 			r.config.Window = windowSize(w.K, time.Now())
@@ -170,16 +170,16 @@ func (r *Recorder) take(w stats.Window) {
 		r.last[name] = max(r.last[name], w.K)
 		r.noteSteps(w.K, &w.Parts[i])
 		if w.Parts[i].Tally.Counts.Started > 0 {
-			r.sending[name] = max(r.sending[name], w.K)
+			r.lastSend[name] = max(r.lastSend[name], w.K)
 		}
-		if !r.iterate[name] && w.Parts[i].Tally.HasIterations() {
-			r.iterate[name], r.changed = true, r.table.first // what was due in each point is not known any more
+		if !r.hasIterations[name] && w.Parts[i].Tally.HasIterations() {
+			r.hasIterations[name], r.changedFrom = true, r.table.first // what was due in each point is not known any more
 		}
 	}
-	r.table.reach(w.K)
-	r.changed = min(r.changed, w.K)
+	r.table.growTo(w.K)
+	r.changedFrom = min(r.changedFrom, w.K)
 	if n := len(r.recent); n > 0 { // what is planned in a point counts up to the newest window
-		r.changed = min(r.changed, r.recent[n-1].K)
+		r.changedFrom = min(r.changedFrom, r.recent[n-1].K)
 	}
 	i, known := slices.BinarySearchFunc(r.recent, w.K, func(o stats.Window, k int64) int {
 		return cmp.Compare(o.K, k)
@@ -222,8 +222,8 @@ func (r *Recorder) store(w *stats.Window) {
 	r.mixed = r.divide(w, r.warming, r.measured) || r.mixed
 }
 
-// failures records by how much the causes of failures have grown, at the newest window.
-func (r *Recorder) failures(causes stats.Causes) {
+// recordFailures records by how much the causes of failures have grown, at the newest window.
+func (r *Recorder) recordFailures(causes stats.Causes) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.table == nil {
@@ -241,7 +241,7 @@ func (r *Recorder) failures(causes stats.Causes) {
 	}
 	for name, n := range sums {
 		if n > r.causes[name] {
-			r.changed = min(r.changed, newest)
+			r.changedFrom = min(r.changedFrom, newest)
 			r.table.at(place{}, newest).fail(name, n-r.causes[name])
 			r.causes[name] = n
 		}
@@ -263,8 +263,8 @@ func (r *Recorder) Series() *Series {
 	}
 	r.updateDelays()
 	// The number of points of each line that are still valid.
-	unchanged := min(r.table.step(r.changed), len(r.points[place{}]))
-	r.changed = r.table.first + int64(r.table.steps)*r.table.width
+	unchanged := min(r.table.step(r.changedFrom), len(r.points[place{}]))
+	r.changedFrom = r.table.first + int64(r.table.steps)*r.table.width
 	newer := r.newer(unchanged)
 	window := r.config.Window
 	s.Start = time.Unix(0, r.table.first*int64(window)).UTC()

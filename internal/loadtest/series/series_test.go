@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	size  = 250 * time.Millisecond // the length of a window
-	first = int64(7_000_000_000)   // the index of the first window, counted from 1970
+	size        = 250 * time.Millisecond // the length of a window
+	firstWindow = int64(7_000_000_000)   // the index of the first window, counted from 1970
 )
 
 // windowOf returns the window k after the first. Each of its parts has n requests that took a millisecond, of which one
 // has failed.
 func windowOf(k int64, revision uint32, n int, parts ...place) stats.Window {
-	w := stats.Window{K: first + k, Revision: revision}
+	w := stats.Window{K: firstWindow + k, Revision: revision}
 	for _, at := range parts {
 		p := stats.Part{Datacenter: at.datacenter, Workflow: at.workflow}
 		for i := range n {
@@ -36,8 +36,8 @@ func windowOf(k int64, revision uint32, n int, parts ...place) stats.Window {
 	return w
 }
 
-// two has the two parts of most tests' job: one workflow in two datacenters.
-var two = []place{{datacenter: "dc-a", workflow: "login"}, {datacenter: "dc-b", workflow: "login"}}
+// twoParts has the two parts of most tests' job: one workflow in two datacenters.
+var twoParts = []place{{datacenter: "dc-a", workflow: "login"}, {datacenter: "dc-b", workflow: "login"}}
 
 func sent(points []Point) (sum uint64) {
 	for _, p := range points {
@@ -54,11 +54,11 @@ func TestWindowsAddUpToThePointsOfTheTimeSeries(t *testing.T) {
 	require.Nil(t, r.Series())
 	feed := r.Callbacks()
 	for k := range int64(8) {
-		feed.Windows([]stats.Window{windowOf(k, 1, 10, two...)})
+		feed.Windows([]stats.Window{windowOf(k, 1, 10, twoParts...)})
 	}
-	feed.Windows([]stats.Window{windowOf(8, 1, 0, two[0]), windowOf(6, 2, 12, two...), windowOf(6, 1, 1, two...)})
+	feed.Windows([]stats.Window{windowOf(8, 1, 0, twoParts[0]), windowOf(6, 2, 12, twoParts...), windowOf(6, 1, 1, twoParts...)})
 	s := r.Series()
-	require.Equal(t, time.Unix(0, first*int64(size)).UTC(), s.Start)
+	require.Equal(t, time.Unix(0, firstWindow*int64(size)).UTC(), s.Start)
 	require.Equal(t, 1000.0, s.StepMS)
 	require.Equal(t, 2250.0, s.LengthMS)
 	require.Len(t, s.Points, 3)
@@ -85,7 +85,7 @@ func TestALongJobKeepsItsCounts(t *testing.T) {
 	feed := r.Callbacks()
 	const day = 24 * 60 * 60
 	for k := range int64(day) {
-		feed.Windows([]stats.Window{windowOf(k, 1, 1, two[k%2])})
+		feed.Windows([]stats.Window{windowOf(k, 1, 1, twoParts[k%2])})
 	}
 	s := r.Series()
 	require.LessOrEqual(t, len(s.Points), MaxPoints)
@@ -104,7 +104,7 @@ func TestLoadStartsWithinAWindow(t *testing.T) {
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}, Datacenters: []string{"dc-a", "dc-b"}})
 	feed := r.Callbacks()
 	for k, n := range []int{4, 10, 10, 10, 10, 10, 10, 10, 6} {
-		feed.Windows([]stats.Window{windowOf(int64(k), 1, n, two...)})
+		feed.Windows([]stats.Window{windowOf(int64(k), 1, n, twoParts...)})
 	}
 	feed.Final(protocol.JobResult{State: protocol.JobCompleted})
 	s := r.Series()
@@ -134,7 +134,7 @@ func TestPlannedRatesDoNotDependOnCallsOfSeries(t *testing.T) {
 			case last:
 				n = 6
 			}
-			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, n, two...)})
+			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, n, twoParts...)})
 			if watched && k%100 == 0 {
 				r.Series()
 			}
@@ -163,10 +163,10 @@ func TestManyWorkflowsHaveFewerPoints(t *testing.T) {
 func TestCountsOfDroppedPushesAreKept(t *testing.T) {
 	r := New(Config{Window: size})
 	feed := r.Callbacks()
-	feed.Windows([]stats.Window{windowOf(0, 1, 10, two...)})
+	feed.Windows([]stats.Window{windowOf(0, 1, 10, twoParts...)})
 	feed.Gap(protocol.Gap{Windows: []protocol.WindowCounts{
-		{K: first, Revision: 2, Counts: stats.Counts{OK: 20}},
-		{K: first + 1, Revision: 1, Counts: stats.Counts{OK: 5, Started: 5}},
+		{K: firstWindow, Revision: 2, Counts: stats.Counts{OK: 20}},
+		{K: firstWindow + 1, Revision: 1, Counts: stats.Counts{OK: 5, Started: 5}},
 	}})
 	s := r.Series()
 	require.EqualValues(t, 25, *s.Points[0].Sent)
@@ -177,7 +177,7 @@ func TestCountsOfDroppedPushesAreKept(t *testing.T) {
 func TestWarmUpIsNotMeasured(t *testing.T) {
 	r := New(Config{Window: size, WarmUp: time.Second})
 	for k := range int64(400) { // more than the recorder keeps as recent windows
-		r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 1, two...)})
+		r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 1, twoParts...)})
 	}
 	measured := r.Measured()
 	all, one := measured.Of("", ""), measured.Of("dc-b", "login")
@@ -194,9 +194,9 @@ func TestErrorsAreCountedByCause(t *testing.T) {
 			{Outcome: stats.OK, Status: 200, Count: 1}, {Outcome: stats.Failed, Name: "refused", Count: refused},
 		}}
 	}
-	feed.Windows([]stats.Window{windowOf(0, 1, 1, two...)})
+	feed.Windows([]stats.Window{windowOf(0, 1, 1, twoParts...)})
 	feed.Status(status(3))
-	feed.Windows([]stats.Window{windowOf(4, 1, 1, two...)})
+	feed.Windows([]stats.Window{windowOf(4, 1, 1, twoParts...)})
 	feed.Status(status(5))
 	select {
 	case <-r.Ended():
@@ -234,8 +234,8 @@ func TestLostReportsDoNotMakeTheLoadLonger(t *testing.T) {
 		Window: size, Plans: map[string]load.Plan{"login": {Rate: load.PerSecond(80), Duration: time.Second}},
 	})
 	feed := r.Callbacks()
-	feed.Windows([]stats.Window{windowOf(0, 1, 10, two...)})
-	feed.Gap(protocol.Gap{Windows: []protocol.WindowCounts{{K: first + 7, Revision: 1}}})
+	feed.Windows([]stats.Window{windowOf(0, 1, 10, twoParts...)})
+	feed.Gap(protocol.Gap{Windows: []protocol.WindowCounts{{K: firstWindow + 7, Revision: 1}}})
 	require.Equal(t, time.Second, spanOf(r, 0), "later windows only wait for the last responses")
 }
 
@@ -243,7 +243,7 @@ func TestTheSpanOfACompletedJobIsItsPlannedDuration(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(1), Duration: time.Second}
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 	feed := r.Callbacks()
-	feed.Windows([]stats.Window{windowOf(0, 1, 1, two[0])})
+	feed.Windows([]stats.Window{windowOf(0, 1, 1, twoParts[0])})
 	require.Equal(t, size, spanOf(r, 0), "so far")
 	feed.Final(protocol.JobResult{State: protocol.JobCancelled})
 	require.Equal(t, size, spanOf(r, 0))
@@ -254,7 +254,7 @@ func TestTheSpanOfACompletedJobIsItsPlannedDuration(t *testing.T) {
 func TestOneCauseMayHaveTwoOutcomes(t *testing.T) {
 	r := New(Config{Window: size})
 	feed := r.Callbacks()
-	feed.Windows([]stats.Window{windowOf(0, 1, 1, two[0])})
+	feed.Windows([]stats.Window{windowOf(0, 1, 1, twoParts[0])})
 	feed.Status(protocol.JobStatus{Totals: stats.Counts{Failed: 2, Unknown: 3}, Causes: stats.Causes{
 		{Outcome: stats.Failed, Name: "closed", Count: 2}, {Outcome: stats.Unknown, Name: "closed", Count: 3},
 	}})
@@ -268,7 +268,7 @@ func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 	}})
 	feed := r.Callbacks()
 	for k, n := range []stats.Counts{{OK: 20, Started: 40}, {OK: 20, Started: 40}, {OK: 20}, {OK: 20}} {
-		feed.Windows([]stats.Window{{K: first + int64(k), Revision: 1, Parts: []stats.Part{
+		feed.Windows([]stats.Window{{K: firstWindow + int64(k), Revision: 1, Parts: []stats.Part{
 			{Datacenter: "dc-a", Workflow: "login", Tally: stats.Tally{Counts: n}},
 		}}})
 	}
@@ -282,7 +282,7 @@ func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 
 	// Workers of an earlier release do not report Counts.Started.
 	earlier := New(Config{Window: time.Second})
-	earlier.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{
+	earlier.Callbacks().Windows([]stats.Window{{K: firstWindow, Revision: 1, Parts: []stats.Part{
 		{Datacenter: "dc-a", Workflow: "login", Tally: stats.Tally{Counts: stats.Counts{OK: 20}}},
 	}}})
 	require.Nil(t, earlier.Series().Points[0].Sent, "the workers have not reported when requests started")
@@ -313,9 +313,9 @@ func TestTheSpanGrowsOnlyIfUsersSendAfterThePlanEnds(t *testing.T) {
 	plan := load.WithUsers(load.Stage{From: 3, To: 3, For: time.Second})
 	for last, want := range map[int64]time.Duration{4: time.Second, 12: 3 * time.Second} {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
-		r.iterate["login"] = true
+		r.hasIterations["login"] = true
 		feed := r.Callbacks()
-		feed.Windows([]stats.Window{windowOf(0, 1, 1, two[0]), windowOf(last, 1, 1, two[0])})
+		feed.Windows([]stats.Window{windowOf(0, 1, 1, twoParts[0]), windowOf(last, 1, 1, twoParts[0])})
 		feed.Final(protocol.JobResult{State: protocol.JobCompleted})
 		require.Equal(t, want, spanOf(r, 0))
 	}
@@ -337,10 +337,10 @@ func TestAStoppedOrRunningJobHasTheRateOfItsPlan(t *testing.T) {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 		feed := r.Callbacks()
 		for k, n := range []int{5, 10, 10, 10} {
-			feed.Windows([]stats.Window{windowOf(int64(k), 1, n, two[0])})
+			feed.Windows([]stats.Window{windowOf(int64(k), 1, n, twoParts[0])})
 			require.InDelta(t, 40, r.Rate(), 1e-9, "after window %d", k)
 		}
-		feed.Windows([]stats.Window{windowOf(4, 1, 5, two[0])})
+		feed.Windows([]stats.Window{windowOf(4, 1, 5, twoParts[0])})
 		totals := stats.Counts{OK: min(40, plan.Arrivals()-c.cancelled)}
 		totals.NotSent[stats.Cancelled] = c.cancelled
 		feed.Final(protocol.JobResult{
@@ -368,7 +368,7 @@ func TestTheSpanOfAnUnfinishedJobOutlastsItsWindows(t *testing.T) {
 	} {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": c.plan}})
 		for k := range int64(4) {
-			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 10, two[0])})
+			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 10, twoParts[0])})
 		}
 		w := protocol.WorkflowResult{Workflow: "login", State: c.state, Totals: stats.Counts{OK: c.ok}}
 		w.Totals.NotSent[stats.Cancelled] = c.cancelled
@@ -381,7 +381,7 @@ func TestTheStartOfTheLoadIsFoundAlthoughTheTargetIsSlow(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(40), Duration: time.Minute}
 	r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}})
 	waiting := stats.Part{Workflow: "login", Tally: stats.Tally{Counts: stats.Counts{Started: 5}}}
-	r.Callbacks().Windows([]stats.Window{{K: first, Revision: 1, Parts: []stats.Part{waiting}}})
+	r.Callbacks().Windows([]stats.Window{{K: firstWindow, Revision: 1, Parts: []stats.Part{waiting}}})
 	require.Equal(t, size/2, spanOf(r, 0))
 	require.InDelta(t, 40, r.Rate(), 1e-9)
 }
@@ -395,7 +395,7 @@ func TestThroughputOfAHealthyTargetEqualsThePlannedRate(t *testing.T) {
 		r := New(Config{Window: size, Plans: map[string]load.Plan{"login": plan}, WarmUp: 2 * size})
 		feed := r.Callbacks()
 		for k, n := range []int{5, 10, 10, 10, 5} {
-			feed.Windows([]stats.Window{windowOf(int64(k), 1, n, two[0])})
+			feed.Windows([]stats.Window{windowOf(int64(k), 1, n, twoParts[0])})
 		}
 		feed.Final(protocol.JobResult{State: protocol.JobCompleted})
 		require.InDelta(t, 40, r.Throughput(), 1e-9)

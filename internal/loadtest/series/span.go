@@ -56,7 +56,7 @@ func (r *Recorder) Span(workflows []string, warmUp time.Duration) Span {
 	// lacks Config.After, workflows with steps cannot be distinguished from functions.
 	hasTail := func(name string) bool {
 		isFunction := r.config.Steps[name] == nil
-		return r.iterate[name] && (r.config.Plans[name].Closed || isFunction && (warmUp > 0 || r.config.After == nil))
+		return r.hasIterations[name] && (r.config.Plans[name].Closed || isFunction && (warmUp > 0 || r.config.After == nil))
 	}
 	s := r.span(workflows, warmUp, hasTail)
 	s.ByWindows = len(workflows) == 0
@@ -73,7 +73,7 @@ func (r *Recorder) Span(workflows []string, warmUp time.Duration) Span {
 func (r *Recorder) IterationSpan(warmUp time.Duration) time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	iterating := slices.DeleteFunc(r.workflows(""), func(name string) bool { return !r.iterate[name] })
+	iterating := slices.DeleteFunc(r.workflows(""), func(name string) bool { return !r.hasIterations[name] })
 	return r.span(iterating, warmUp, func(string) bool { return false }).Length
 }
 
@@ -96,10 +96,10 @@ func (r *Recorder) span(workflows []string, warmUp time.Duration, hasTail func(w
 	var planned, actual []period
 	starts := map[string]time.Duration{}
 	for _, name := range workflows {
-		p := r.due(name, hasTail(name))
+		p := r.loadPeriod(name, hasTail(name))
 		p.from = max(p.from, r.warmUpOf(name, warmUp))
-		planned = append(planned, p.after(r.plannedStart(name, starts)))
-		actual = append(actual, p.after(r.since(r.started[name])))
+		planned = append(planned, p.shiftedBy(r.plannedStart(name, starts)))
+		actual = append(actual, p.shiftedBy(r.windowStart(r.started[name])))
 	}
 	length := union(planned)
 	if late := union(actual) - length; late > startTolerance+r.config.Window {
@@ -111,7 +111,7 @@ func (r *Recorder) span(workflows []string, warmUp time.Duration, hasTail func(w
 // period is a time interval. It is empty unless to is later than from.
 type period struct{ from, to time.Duration }
 
-func (p period) after(start time.Duration) period { return period{p.from + start, p.to + start} }
+func (p period) shiftedBy(start time.Duration) period { return period{p.from + start, p.to + start} }
 
 // union returns the total time that is covered by at least one of the periods.
 func union(all []period) (sum time.Duration) {
@@ -123,9 +123,9 @@ func union(all []period) (sum time.Duration) {
 	return sum
 }
 
-// due returns the part of a workflow's plan that has load and has run. With tail, it includes the time in which the
-// last iterations were still sending.
-func (r *Recorder) due(workflow string, tail bool) period {
+// loadPeriod returns the part of a workflow's plan that has load and has run. With tail, it includes the time in which
+// the last iterations were still sending.
+func (r *Recorder) loadPeriod(workflow string, tail bool) period {
 	plan, p := r.config.Plans[workflow], period{to: r.elapsed(workflow, tail)}
 	setsRate := func(c load.Change) bool { return c.Action == load.SetRate }
 	if len(plan.Stages) == 0 || slices.ContainsFunc(r.plans[place{workflow: workflow}].Changes, setsRate) {
@@ -140,8 +140,8 @@ func (r *Recorder) due(workflow string, tail bool) period {
 			p.from = at
 		}
 	}
-	if tail && r.iterate[workflow] {
-		loadedUntil = max(loadedUntil, r.since(r.sending[workflow])-r.since(r.started[workflow]))
+	if tail && r.hasIterations[workflow] {
+		loadedUntil = max(loadedUntil, r.windowStart(r.lastSend[workflow])-r.windowStart(r.started[workflow]))
 	}
 	if loadedUntil < plan.Duration {
 		p.to = min(p.to, loadedUntil)
@@ -158,12 +158,12 @@ func (r *Recorder) plannedStart(workflow string, known map[string]time.Duration)
 	// Config.After maps a workflow to the workflows that it waits for. Without it, Config.Later only lists the
 	// workflows that wait.
 	if r.config.After == nil && slices.Contains(r.config.Later, workflow) {
-		start = r.since(r.started[workflow])
+		start = r.windowStart(r.started[workflow])
 	}
 	known[workflow] = start // ends a cycle in a damaged Config
 	for _, before := range r.config.After[workflow] {
 		if first, started := r.started[before]; started { // A workflow lasts until its last response.
-			responded := r.endOf(before) - r.config.Window - r.since(first) - r.lateWorker(before)
+			responded := r.endOf(before) - r.config.Window - r.windowStart(first) - r.lateWorker(before)
 			start = max(start, r.plannedStart(before, known)+max(r.elapsed(before, false), responded))
 		}
 	}
@@ -174,11 +174,11 @@ func (r *Recorder) plannedStart(workflow string, known map[string]time.Duration)
 // warmUpOf returns how much of a workflow's plan belongs to the job's warm-up. If the gate has not reported that, it is
 // derived from the windows of the warm-up.
 func (r *Recorder) warmUpOf(workflow string, warmUp time.Duration) time.Duration {
-	i := slices.IndexFunc(r.rules, func(a measured.Applied) bool { return a.Workflow == workflow })
-	if i >= 0 && warmUp == r.rulesOf {
-		return r.rules[i].WarmUp
+	i := slices.IndexFunc(r.warmUpRules, func(a measured.Applied) bool { return a.Workflow == workflow })
+	if i >= 0 && warmUp == r.rulesWarmUp {
+		return r.warmUpRules[i].WarmUp
 	}
-	begins := max(r.since(r.started[workflow])+r.delay(workflow), 0) // An outage may have cost the first windows.
+	begins := max(r.windowStart(r.started[workflow])+r.delay(workflow), 0) // An outage may have cost the first windows.
 	return max(warmUp-begins, 0)
 }
 
@@ -204,13 +204,13 @@ func (r *Recorder) perSecond(count func(*cell) uint64) float64 {
 	var sum cell
 	add := func(c *cell) { sum.merge(&cell{counts: c.counts, unconnected: c.unconnected}) }
 	for i := range r.table.lines[place{}] {
-		if r.since(r.table.first+int64(i)*r.table.width) < end {
+		if r.windowStart(r.table.first+int64(i)*r.table.width) < end {
 			add(&r.table.lines[place{}][i])
 		}
 	}
 	for i := range r.recent {
 		for k := range r.recent[i].Parts {
-			if r.since(r.recent[i].K) < end {
+			if r.windowStart(r.recent[i].K) < end {
 				add(new(cellOf(&r.recent[i].Parts[k].Tally)))
 			}
 		}

@@ -56,7 +56,7 @@ func (r *Recorder) Carried(
 	if _, started := r.started[workflow]; !started || r.config.Plans[workflow].Closed {
 		return 0
 	}
-	due := r.due(workflow, false)
+	due := r.loadPeriod(workflow, false)
 	warming := min(max(r.warmUpOf(workflow, warmUp), due.from), due.to) - due.from
 	var lead time.Duration
 	for _, planned := range r.config.Steps[workflow] {

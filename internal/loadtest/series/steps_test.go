@@ -14,7 +14,7 @@ import (
 )
 
 func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
-	w := stats.Window{K: first, Revision: 1, Parts: []stats.Part{{Workflow: "a"}, {Workflow: "b"}}}
+	w := stats.Window{K: firstWindow, Revision: 1, Parts: []stats.Part{{Workflow: "a"}, {Workflow: "b"}}}
 	for i := range stats.MaxSteps {
 		w.Parts[0].Tally.Step(strconv.Itoa(i), stats.Sample{})
 		w.Parts[1].Tally.Step(strconv.Itoa(2*i), stats.Sample{})
@@ -52,7 +52,7 @@ func TestTheSpanComesFromThePlans(t *testing.T) {
 			Plans: map[string]load.Plan{"buy": c.buy, "browse": {Rate: load.PerSecond(1), Duration: 20 * s}},
 			Steps: map[string][]Step{"buy": {{Name: "login"}, {Name: "pay"}}, "browse": {{}}},
 		})
-		r.iterate["buy"] = true
+		r.hasIterations["buy"] = true
 		parts := []stats.Part{{Workflow: "buy"}, {Workflow: "browse"}}
 		r.Callbacks().Windows([]stats.Window{{K: 0, Revision: 1, Parts: parts}, {K: 30, Revision: 1, Parts: parts}})
 		r.Callbacks().Final(protocol.JobResult{State: protocol.JobCompleted, Measured: &measured.Totals{
@@ -84,7 +84,7 @@ func TestCarriedCountsRequestsOfIterationsBegunInTheWarmUp(t *testing.T) {
 func TestARevisedWindowShowsNoLateWorker(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(1), Duration: 4 * time.Second}
 	r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})
-	r.iterate["buy"] = true
+	r.hasIterations["buy"] = true
 	for n, k := range []int64{0, 1, 2, 3, 4, 5, 6, 6} {
 		p := stats.Part{Workflow: "buy"}
 		if k < 4 {

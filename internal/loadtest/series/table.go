@@ -108,8 +108,8 @@ func (t *table) emptyCopy() *table {
 // step returns the time step of window number k. A window before the first belongs to the first time step.
 func (t *table) step(k int64) int { return int(max(0, k-t.first) / t.width) }
 
-// reach makes room for window k.
-func (t *table) reach(k int64) {
+// growTo makes room for window k.
+func (t *table) growTo(k int64) {
 	for t.step(k) >= MaxPoints || t.step(k)*len(t.lines) >= maxCells && t.step(k) > 0 {
 		t.double()
 	}

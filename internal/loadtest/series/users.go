@@ -15,12 +15,12 @@ func (r *Recorder) WarmUpShare(workflow string, warmUp time.Duration) float64 {
 	defer r.mu.Unlock()
 	// config.Later lists the workflows that wait for others. In a Closed plan, the stages count users, not a rate.
 	plan, isLater := r.config.Plans[workflow], slices.Contains(r.config.Later, workflow)
-	i := slices.IndexFunc(r.rules, func(a measured.Applied) bool { return a.Workflow == workflow })
+	i := slices.IndexFunc(r.warmUpRules, func(a measured.Applied) bool { return a.Workflow == workflow })
 	if !plan.Closed || isLater && i < 0 {
 		return 0
 	}
 	if isLater {
-		warmUp = min(warmUp, r.rules[i].WarmUp)
+		warmUp = min(warmUp, r.warmUpRules[i].WarmUp)
 	}
 	var within, all float64
 	for _, s := range plan.Stages {

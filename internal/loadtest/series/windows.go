@@ -17,7 +17,7 @@ import (
 func (r *Recorder) loadEnd(tail bool) (end time.Duration) {
 	r.updateDelays()
 	for _, name := range r.workflows("") {
-		end = max(end, r.since(r.started[name])+r.delay(name)+r.elapsed(name, tail))
+		end = max(end, r.windowStart(r.started[name])+r.delay(name)+r.elapsed(name, tail))
 	}
 	return end
 }
@@ -36,7 +36,7 @@ func (r *Recorder) delay(workflow string) time.Duration {
 // elapsed returns how much of a workflow's plan has run. With tail, it adds the time in which the last iterations were
 // still sending.
 func (r *Recorder) elapsed(workflow string, tail bool) time.Duration {
-	from := r.since(r.started[workflow])
+	from := r.windowStart(r.started[workflow])
 	plan, known := r.config.Plans[workflow]
 	if !known {
 		return r.endOf(workflow) - from
@@ -49,11 +49,11 @@ func (r *Recorder) elapsed(workflow string, tail bool) time.Duration {
 	if isStopped {
 		length = stopped
 	}
-	if tail && r.iterate[workflow] {
+	if tail && r.hasIterations[workflow] {
 		// The first and the last window are only partly loaded.
 		last := r.endOf(workflow) - r.config.Window
-		if sent := max(r.sending[workflow], r.sending[""]); sent > 0 { // A late worker also reports a pause late.
-			last = min(last, r.since(sent))
+		if sent := max(r.lastSend[workflow], r.lastSend[""]); sent > 0 { // A late worker also reports a pause late.
+			last = min(last, r.windowStart(sent))
 		}
 		length = max(length, last-from)
 	}
@@ -66,11 +66,11 @@ func (r *Recorder) elapsed(workflow string, tail bool) time.Duration {
 // stoppedAt returns for how long a workflow had load, if it was stopped early and that is known.
 func (r *Recorder) stoppedAt(workflow string) (elapsed time.Duration, known bool) {
 	elapsed, known = r.stopped[workflow]
-	if !known || r.sending[workflow] == 0 {
+	if !known || r.lastSend[workflow] == 0 {
 		return 0, false
 	}
 	// Requests that wait for a connection are cancelled, too. Then more requests were due than were sent.
-	if last := r.since(r.sending[workflow]) - r.since(r.started[workflow]) - r.delays[workflow]; elapsed <= last {
+	if last := r.windowStart(r.lastSend[workflow]) - r.windowStart(r.started[workflow]) - r.delays[workflow]; elapsed <= last {
 		elapsed = last + r.config.Window/2
 	}
 	return elapsed, true
@@ -129,8 +129,8 @@ func stoppedAfter(result *protocol.JobResult, plans map[place]load.Plan) delays 
 	return all
 }
 
-// since returns when window k begins, since the start of the first window.
-func (r *Recorder) since(k int64) time.Duration {
+// windowStart returns when window k begins, since the start of the first window.
+func (r *Recorder) windowStart(k int64) time.Duration {
 	return time.Duration(k-r.table.first) * r.config.Window
 }
 
@@ -139,14 +139,14 @@ func (r *Recorder) since(k int64) time.Duration {
 func (r *Recorder) lateWorker(workflow string) time.Duration {
 	// Find the first step of the iterations: it sends the most requests and, among equals, stops first. A step that
 	// users take only once sends fewer.
-	last, most := r.sending[workflow], uint64(1)
+	last, most := r.lastSend[workflow], uint64(1)
 	for at, a := range r.steps {
 		if at.workflow == workflow && (a.sent > most || a.sent == most && a.last < last) {
 			last, most = a.last, a.sent
 		}
 	}
 	plan, known := r.config.Plans[workflow]
-	over := r.since(last) - r.since(r.started[workflow]) - plan.Duration
+	over := r.windowStart(last) - r.windowStart(r.started[workflow]) - plan.Duration
 	if known && last > 0 && over > startTolerance {
 		return over + r.config.Window
 	}
@@ -161,12 +161,12 @@ func (r *Recorder) endOf(workflow string) time.Duration {
 	if !r.hasAllEnds {
 		last = max(last, r.last[""])
 	}
-	return min(r.since(last+1), r.newest())
+	return min(r.windowStart(last+1), r.newest())
 }
 
-// BeginsLate reports whether the job's load has begun before the first window. The entries of that window then cover
-// several windows.
-func (r *Recorder) BeginsLate(totals *measured.Totals) bool {
+// MissesStartOfLoad reports whether the job's load has begun before the first window. The entries of that window then
+// cover several windows.
+func (r *Recorder) MissesStartOfLoad(totals *measured.Totals) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return totals != nil && totals.Entries > 0 && r.table != nil && totals.Begin < r.table.first
@@ -179,9 +179,9 @@ func (r *Recorder) noteMissing(result *protocol.JobResult) {
 	if totals == nil {
 		return
 	}
-	r.hasAllEnds = result.State.Terminal() && totals.ByPlan()
-	if totals.ByPlan() {
-		r.rules, r.rulesOf = totals.Rules, totals.WarmUp
+	r.hasAllEnds = result.State.Terminal() && totals.WarmUpByPlan()
+	if totals.WarmUpByPlan() {
+		r.warmUpRules, r.rulesWarmUp = totals.Rules, totals.WarmUp
 	}
 	for i := range totals.Parts {
 		p := &totals.Parts[i]
@@ -199,7 +199,7 @@ func (r *Recorder) WarmUpEnd(warmUp time.Duration) time.Duration {
 	end := time.Duration(math.MaxInt64)
 	for _, name := range r.workflows("") {
 		if own := r.warmUpOf(name, warmUp); own < r.elapsed(name, true) {
-			end = min(end, r.since(r.started[name])+r.delay(name)+own)
+			end = min(end, r.windowStart(r.started[name])+r.delay(name)+own)
 		}
 	}
 	if end == math.MaxInt64 {

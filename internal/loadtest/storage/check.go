@@ -36,7 +36,7 @@ const (
 	maxDepth               = 64 // of the tree; a branch has at least two children
 )
 
-var native = binary.NativeEndian
+var byteOrder = binary.NativeEndian
 
 // meta is the content of a meta page, which the comments here call the root of a transaction.
 type meta struct {
@@ -104,7 +104,7 @@ func readMeta(file io.ReaderAt) (newest meta, err error) {
 	if _, err := file.ReadAt(first, 0); err != nil {
 		return newest, err
 	}
-	sizes := []int{int(native.Uint32(first[headerSize+8:]))}
+	sizes := []int{int(byteOrder.Uint32(first[headerSize+8:]))}
 	for size := 1 << 10; size <= maxPageSize; size *= 2 { // try every page size, in case the first root is damaged
 		sizes = append(sizes, size)
 	}
@@ -130,11 +130,11 @@ func parseMeta(text []byte) (m meta, ok bool) {
 	sum := fnv.New64a()
 	_, _ = sum.Write(text[:metaSize-8])
 	m = meta{
-		pageSize: int(native.Uint32(text[8:])), root: native.Uint64(text[16:]), freelist: native.Uint64(text[32:]),
-		pages: native.Uint64(text[40:]), sequence: native.Uint64(text[48:]),
+		pageSize: int(byteOrder.Uint32(text[8:])), root: byteOrder.Uint64(text[16:]), freelist: byteOrder.Uint64(text[32:]),
+		pages: byteOrder.Uint64(text[40:]), sequence: byteOrder.Uint64(text[48:]),
 	}
-	ok = native.Uint32(text) == metaMagic && native.Uint32(text[4:]) == metaVersion &&
-		native.Uint64(text[56:]) == sum.Sum64() && m.pageSize >= headerSize+metaSize && m.pageSize <= maxPageSize
+	ok = byteOrder.Uint32(text) == metaMagic && byteOrder.Uint32(text[4:]) == metaVersion &&
+		byteOrder.Uint64(text[56:]) == sum.Sum64() && m.pageSize >= headerSize+metaSize && m.pageSize <= maxPageSize
 	return m, ok
 }
 
@@ -148,10 +148,10 @@ func (c *checker) take(id uint64) (p page, err error) {
 		return p, err
 	}
 	p = page{
-		id: id, kind: native.Uint16(header[8:]), count: int(native.Uint16(header[10:])),
-		follow: uint64(native.Uint32(header[12:])),
+		id: id, kind: byteOrder.Uint16(header[8:]), count: int(byteOrder.Uint16(header[10:])),
+		follow: uint64(byteOrder.Uint32(header[12:])),
 	}
-	if found := native.Uint64(header); found != id || id+p.follow >= c.meta.pages {
+	if found := byteOrder.Uint64(header); found != id || id+p.follow >= c.meta.pages {
 		return p, fmt.Errorf("page %d says that it is page %d, and that %d of %d pages continue it", id, found,
 			p.follow, c.meta.pages)
 	}
@@ -181,13 +181,13 @@ func (c *checker) checkFreelist() error {
 	}
 	ids, count := p.text[headerSize:], uint64(p.count)
 	if count == 0xFFFF { // then the first number is the count
-		count, ids = native.Uint64(ids), ids[8:]
+		count, ids = byteOrder.Uint64(ids), ids[8:]
 	}
 	if p.kind != freelistPage || count > uint64(len(ids)/8) {
 		return fmt.Errorf("page %d is no list of %d free pages", p.id, count)
 	}
 	for ; count > 0; count, ids = count-1, ids[8:] {
-		id := native.Uint64(ids)
+		id := byteOrder.Uint64(ids)
 		if id >= c.meta.pages {
 			return fmt.Errorf("page %d is free, but there are %d", id, c.meta.pages)
 		}
@@ -223,10 +223,10 @@ func (c *checker) checkBranch(p *page, from, to []byte, depth int) error {
 		if err != nil {
 			return err
 		}
-		if keys[i], err = p.bytes(i, native.Uint32(element), native.Uint32(element[4:])); err != nil {
+		if keys[i], err = p.bytes(i, byteOrder.Uint32(element), byteOrder.Uint32(element[4:])); err != nil {
 			return err
 		}
-		children[i] = native.Uint64(element[8:])
+		children[i] = byteOrder.Uint64(element[8:])
 	}
 	if p.count == 0 {
 		return fmt.Errorf("page %d has no children", p.id)
@@ -254,11 +254,11 @@ func (c *checker) checkLeaf(p *page, from, to []byte, depth int) error {
 		if err != nil {
 			return err
 		}
-		flags, at, length := native.Uint32(element), native.Uint32(element[4:]), native.Uint32(element[8:])
+		flags, at, length := byteOrder.Uint32(element), byteOrder.Uint32(element[4:]), byteOrder.Uint32(element[8:])
 		if keys[i], err = p.bytes(i, at, length); err != nil {
 			return err
 		}
-		value, err := p.bytes(i, at+length, native.Uint32(element[12:]))
+		value, err := p.bytes(i, at+length, byteOrder.Uint32(element[12:]))
 		if err == nil && flags&bucketElement != 0 {
 			err = c.checkBucket(value, p.id, depth)
 		}
@@ -275,13 +275,13 @@ func (c *checker) checkBucket(value []byte, id uint64, depth int) error {
 	if len(value) < rootSize {
 		return fmt.Errorf("page %d has a bucket of %d bytes", id, len(value))
 	}
-	if root := native.Uint64(value); root != 0 {
+	if root := byteOrder.Uint64(value); root != 0 {
 		return c.checkTree(root, nil, nil, depth+1)
 	}
-	if len(value) < rootSize+headerSize || native.Uint16(value[rootSize+8:]) != leafPage {
+	if len(value) < rootSize+headerSize || byteOrder.Uint16(value[rootSize+8:]) != leafPage {
 		return fmt.Errorf("page %d has a damaged bucket", id)
 	}
-	inner := page{id: id, count: int(native.Uint16(value[rootSize+10:])), text: value[rootSize:]}
+	inner := page{id: id, count: int(byteOrder.Uint16(value[rootSize+10:])), text: value[rootSize:]}
 	return c.checkLeaf(&inner, nil, nil, depth+1)
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/ledger"
 )
 
-// varied returns the folder of a ledger with records of many sizes, after many commits.
-func varied(t *testing.T, random *rand.Rand) string {
+// newVariedLedger returns the folder of a ledger with records of many sizes, after many commits.
+func newVariedLedger(t *testing.T, random *rand.Rand) string {
 	t.Helper()
 	folder := t.TempDir()
 	f, err := Open(folder)
@@ -41,7 +41,7 @@ func varied(t *testing.T, random *rand.Rand) string {
 // "The check" is checkStructure, which examines the pages of a ledger file before bbolt opens it.
 func TestTheCheckAndBboltBothAcceptIntactFiles(t *testing.T) {
 	for seed := range uint64(3) {
-		folder := varied(t, rand.New(rand.NewPCG(seed, 0)))
+		folder := newVariedLedger(t, rand.New(rand.NewPCG(seed, 0)))
 		f, err := OpenStopped(folder)
 		require.NoError(t, err)
 		require.NoError(t, f.db.View(func(tx *bbolt.Tx) error {
@@ -56,7 +56,7 @@ func TestTheCheckAndBboltBothAcceptIntactFiles(t *testing.T) {
 
 // Without the check, bbolt could loop for ever on a file with a damaged page, and take all memory.
 func TestAChangedByteInEachPageIsDetected(t *testing.T) {
-	folder := varied(t, rand.New(rand.NewPCG(1, 0)))
+	folder := newVariedLedger(t, rand.New(rand.NewPCG(1, 0)))
 	path := filepath.Join(folder, FileName)
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
@@ -74,14 +74,14 @@ func TestAChangedByteInEachPageIsDetected(t *testing.T) {
 // After a random change of one byte, either the file is refused or bbolt can read it.
 func TestDamageIsFoundOrHarmless(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 0))
-	folder := varied(t, random)
+	folder := newVariedLedger(t, random)
 	require.NoError(t, Compact(folder)) // few pages are free
 	path := filepath.Join(folder, FileName)
 	whole, err := os.ReadFile(path)
 	require.NoError(t, err)
 	found, opened, size := 0, 0, os.Getpagesize()
 	for head := 2 * size; head < len(whole); head += size {
-		if native.Uint64(whole[head:]) != uint64(head/size) {
+		if byteOrder.Uint64(whole[head:]) != uint64(head/size) {
 			continue // an overflow page
 		}
 		text := append([]byte(nil), whole...)

@@ -29,9 +29,9 @@ import (
 // FileName is the name of a ledger's file in its folder.
 const FileName = "ledger.db"
 
-// lockWithin is how long Open waits for another process to release the file: a process that was just killed may still
+// lockTimeout is how long Open waits for another process to release the file: a process that was just killed may still
 // be ending.
-const lockWithin = 2 * time.Second
+const lockTimeout = 2 * time.Second
 
 // The buckets of the file, and the key of the fencing token in metaBucket. Claim raises the token, and Commit refuses
 // any other token.
@@ -53,7 +53,7 @@ type File struct {
 var _ ledger.Ledger = (*File)(nil)
 
 // Open opens the ledger in a folder, and creates both if they do not exist.
-func Open(folder string) (*File, error) { return open(folder, lockWithin) }
+func Open(folder string) (*File, error) { return open(folder, lockTimeout) }
 
 func open(folder string, within time.Duration) (f *File, err error) {
 	defer reportDamage(filepath.Join(folder, FileName), &err)
@@ -80,7 +80,7 @@ func open(folder string, within time.Duration) (f *File, err error) {
 		return err
 	})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("ledger: %s: %w", path, explain(err)), db.Close())
+		return nil, errors.Join(fmt.Errorf("ledger: %s: %w", path, markDiskFull(err)), db.Close())
 	}
 	return &File{db, path}, nil
 }
@@ -174,11 +174,11 @@ func (f *File) update(change func(*bbolt.Tx) error) (err error) {
 	if err == nil || errors.Is(err, ledger.ErrFenced) {
 		return err
 	}
-	return fmt.Errorf("ledger: %s: %w", f.path, explain(err))
+	return fmt.Errorf("ledger: %s: %w", f.path, markDiskFull(err))
 }
 
-// explain makes the errors of a full disk match ledger.ErrFull.
-func explain(err error) error {
+// markDiskFull makes the errors of a full disk match ledger.ErrFull.
+func markDiskFull(err error) error {
 	if errno.Is(err, syscall.ENOSPC) || errors.Is(err, bolterrors.ErrMaxSizeReached) {
 		return fmt.Errorf("%w: %w", ledger.ErrFull, err)
 	}

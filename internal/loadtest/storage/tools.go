@@ -17,7 +17,7 @@ import (
 // OpenStopped opens the ledger of a gate that is stopped, to read it. Nothing in the file changes.
 func OpenStopped(folder string) (*File, error) {
 	path := filepath.Join(folder, FileName)
-	return openToRead(path, lockWithin)
+	return openToRead(path, lockTimeout)
 }
 
 func openToRead(path string, within time.Duration) (f *File, err error) {
@@ -142,7 +142,7 @@ func replace(path string, write func(temporary string) error) error {
 		err = disk.Sync()
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("ledger: %s: %w", path, explain(err)), removeIfThere(temporary))
+		return errors.Join(fmt.Errorf("ledger: %s: %w", path, markDiskFull(err)), removeIfThere(temporary))
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			h.shop.ServeHTTP(&answer, r)
 		}
 		if r.Context().Err() == nil {
-			h.requests.answer(answer.status)
+			h.requests.countResponse(answer.status)
 		}
 		return
 	}
@@ -40,7 +40,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.WriteHeader(status)
 	if _, err := io.WriteString(w, body); err == nil {
-		h.requests.answer(status)
+		h.requests.countResponse(status)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 func TestAFullTargetLetsRequestsWait(t *testing.T) {
 	now := time.Date(2026, 12, 21, 0, 0, 0, 0, time.UTC)
 	// The target serves two requests at a time, each for 10 ms. enter returns when a request will be done.
-	q := queue{takes: 10 * time.Millisecond, free: make([]time.Time, 2)}
+	q := queue{serviceTime: 10 * time.Millisecond, slotFreeAt: make([]time.Time, 2)}
 	var waits []time.Duration
 	for range 5 {
 		waits = append(waits, q.enter(now).Sub(now))
@@ -19,7 +19,7 @@ func TestAFullTargetLetsRequestsWait(t *testing.T) {
 	require.Equal(t, []time.Duration{10 * ms, 10 * ms, 20 * ms, 20 * ms, 30 * ms}, waits)
 	later := now.Add(time.Second)
 	require.Equal(t, later.Add(10*ms), q.enter(later), "the earlier requests are done, so this request does not wait")
-	endless := queue{takes: 10 * time.Millisecond}
+	endless := queue{serviceTime: 10 * time.Millisecond}
 	for range 5 {
 		require.Equal(t, now.Add(10*ms), endless.enter(now))
 	}

@@ -77,7 +77,7 @@ func (r *recorder) receive(path string) (status int) {
 	return http.StatusOK
 }
 
-func (r *recorder) answer(status int) {
+func (r *recorder) countResponse(status int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.byStatus[status]++

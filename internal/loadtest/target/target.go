@@ -78,7 +78,7 @@ func Run(ctx context.Context, config Config) (Report, error) {
 	var opened unused // the connections that have had no request yet
 	answers := &handler{
 		requests: requests, json: config.JSON,
-		queue: queue{takes: config.Latency, free: make([]time.Time, config.Parallel)},
+		queue: queue{serviceTime: config.Latency, slotFreeAt: make([]time.Time, config.Parallel)},
 	}
 	if config.Shop {
 		answers.shop = newShop()

@@ -53,7 +53,7 @@ func (b tab) awaitUpdate() {
 // record saves a screenshot if the test runs with -record.
 func (b tab) record(name string) {
 	if need.Record() != "" {
-		require.NoError(b.t, b.Picture(filepath.Join(need.Record(), name+".png")))
+		require.NoError(b.t, b.Screenshot(filepath.Join(need.Record(), name+".png")))
 	}
 }
 

@@ -21,10 +21,10 @@ import (
 
 // GatePages shows the jobs and the results of a gate in this process.
 type GatePages struct {
-	gate    *gate.Gate
-	connect Connect
-	life    context.Context // ends when Stop calls end
-	end     context.CancelFunc
+	gate     *gate.Gate
+	connect  Connect
+	lifetime context.Context // ends when Stop calls end
+	end      context.CancelFunc
 
 	mu        sync.Mutex
 	follower  *client.Client     // for the jobs' pages; nil until a page needs it, like headlines
@@ -48,7 +48,7 @@ const (
 // NewGatePages returns the pages of a gate. The caller must call Stop.
 func NewGatePages(g *gate.Gate, connect Connect) *GatePages {
 	p := &GatePages{gate: g, connect: connect, open: map[string]jobPage{}, lists: map[string]*Page{}}
-	p.life, p.end = context.WithCancel(context.Background())
+	p.lifetime, p.end = context.WithCancel(context.Background())
 	return p
 }
 
@@ -77,7 +77,7 @@ func (p *GatePages) Stop() {
 
 // startClient starts a client that Stop stops. Called under the lock.
 func (p *GatePages) startClient() (*client.Client, error) {
-	if p.life.Err() != nil {
+	if p.lifetime.Err() != nil {
 		return nil, errors.New("the gate is stopping")
 	}
 	c, stop, err := p.connect()
@@ -136,7 +136,7 @@ func (p *GatePages) headlinesOf(jobs []string) []*results.Headline {
 	if headlines == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(p.life, maxListWait)
+	ctx, cancel := context.WithTimeout(p.lifetime, maxListWait)
 	defer cancel()
 	return headlines.Of(ctx, jobs)
 }

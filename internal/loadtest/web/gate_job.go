@@ -99,7 +99,7 @@ func (p *GatePages) openPage(report *gate.JobReport) (_ jobPage, err error) {
 	}
 	job.Name, job.Started = report.Name, time.Now().Add(-p.age(&report.Status))
 	page := jobPage{Page: NewPage(Result(job.Document)), owner: report.Owner, team: report.Team}
-	page.ofGate = true
+	page.isBelowGateList = true
 	loaded := make(chan struct{})
 	if report.Status.State.Terminal() {
 		page.loaded = loaded
@@ -125,7 +125,7 @@ func (p *GatePages) age(status *protocol.JobStatus) time.Duration {
 // follow gives a page the job's result. It forgets the page when nobody looks at it any more, or if there will be no
 // result: the next request then learns what has become of the job.
 func (p *GatePages) follow(id string, job *observe.Job, page *Page, loaded chan<- struct{}) {
-	ctx, cancel := context.WithCancel(p.life)
+	ctx, cancel := context.WithCancel(p.lifetime)
 	defer cancel()
 	go func() {
 		defer close(loaded)

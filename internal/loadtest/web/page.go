@@ -24,8 +24,8 @@ const (
 // Page is a live HTML page of a job or of a list of jobs. It implements http.Handler: the path /update below the page
 // serves its next content, and /change takes what its buttons send.
 type Page struct {
-	ofGate bool          // this is the page of a job, below a gate's list
-	ended  chan struct{} // closed by End
+	isBelowGateList bool          // this is the page of a job, below a gate's list
+	ended           chan struct{} // closed by End
 
 	viewed, polled atomic.Pointer[time.Time] // last request of any kind; last request for an update, or nil
 
@@ -112,7 +112,7 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if hasButtons {
 			w.Header().Set("X-Frame-Options", "SAMEORIGIN") // against clickjacking of the buttons
 		}
-		respond(w, func(out io.Writer) error { return source.writePage(out, p.ofGate) })
+		respond(w, func(out io.Writer) error { return source.writePage(out, p.isBelowGateList) })
 	}
 }
 

@@ -20,9 +20,9 @@ var mayTraceAll = sync.OnceValue(func() bool {
 	return sets[0]&(1<<sysPtrace) != 0
 })
 
-// inspect returns the result of read, which reads /proc for the process that has made the system call c. If root may
+// readProc returns the result of read, which reads /proc for the process that has made the system call c. If root may
 // not do that, as in a container, it tries again as the user of that process.
-func inspect[T any](c call, read func() (T, error)) (T, error) {
+func readProc[T any](c call, read func() (T, error)) (T, error) {
 	result, err := read()
 	if errno, _ := errors.AsType[syscall.Errno](err); errno.Is(fs.ErrPermission) && os.Geteuid() == 0 {
 		if user, group := c.status("Uid"), c.status("Gid"); user >= 0 && group >= 0 {
@@ -72,7 +72,7 @@ func (f *Firewall) emulateDumpable(c call) reply {
 	for p := range c.lineage() { // the calling process, and then its ancestors
 		flag, ok := f.dumpable[p.birth] // A birth is the ID and the start time of a process.
 		switch {
-		case isSet && (value > 1 || len(f.dumpable) == maxOwn):
+		case isSet && (value > 1 || len(f.dumpable) == maxRemembered):
 			return proceed
 		case isSet:
 			if f.dumpable == nil {

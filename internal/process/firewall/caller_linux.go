@@ -27,7 +27,7 @@ func (c call) inode() string {
 // protocol returns the protocol of an internet socket as /proc/net names it, such as "tcp" or "udp".
 func (c call) protocol() string {
 	name := make([]byte, 32)
-	n, err := inspect(c, func() (int, error) {
+	n, err := readProc(c, func() (int, error) {
 		return syscall.Getxattr(c.proc("fd/"+c.descriptor()), "system.sockprotoname", name)
 	})
 	if err != nil {
@@ -67,20 +67,20 @@ func (c call) command() []string {
 
 // readFile reads one of the caller's files in /proc.
 func (c call) readFile(name string) (string, error) {
-	text, err := inspect(c, func() ([]byte, error) { return os.ReadFile(c.proc(name)) })
+	text, err := readProc(c, func() ([]byte, error) { return os.ReadFile(c.proc(name)) })
 	return string(text), err
 }
 
 // readLink is os.Readlink with a bare syscall.Errno, for a path that may lead through the caller's folder in /proc.
 func (c call) readLink(name string) (string, error) {
 	var text [syscall.PathMax]byte
-	n, err := inspect(c, func() (int, error) { return syscall.Readlink(name, text[:]) })
+	n, err := readProc(c, func() (int, error) { return syscall.Readlink(name, text[:]) })
 	return string(text[:max(n, 0)]), err
 }
 
 // read fills the beginning of a buffer from the caller's memory, whose mapping may end earlier.
 func (c call) read(address uint64, buffer []byte) (int, error) {
-	memory, err := inspect(c, func() (int, error) {
+	memory, err := readProc(c, func() (int, error) {
 		return syscall.Open(c.proc("mem"), syscall.O_RDONLY|syscall.O_CLOEXEC, 0) // os.Open makes five system calls.
 	})
 	if err != nil {
@@ -109,7 +109,7 @@ func (c call) readString(address uint64) (string, error) {
 // addresses reads the socket addresses that the call names from the caller's memory.
 func (c call) addresses() ([]address, error) {
 	const maxAddress, maxMessages, mmsghdrSize = 128, 1024, 64
-	memory, err := inspect(c, func() (*os.File, error) { return os.Open(c.proc("mem")) })
+	memory, err := readProc(c, func() (*os.File, error) { return os.Open(c.proc("mem")) })
 	if err != nil {
 		return nil, err
 	}

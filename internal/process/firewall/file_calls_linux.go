@@ -31,15 +31,15 @@ type operand struct {
 type use int
 
 const (
-	opens      use = iota // opens it for writing, and may create it
-	truncates             // truncates it, and follows a symbolic link
-	alters                // changes its metadata, and follows a symbolic link
-	altersLink            // changes its metadata, and does not follow a symbolic link
-	creates               // fails if the file exists
-	removes               // fails unless the file exists
-	renames               // gives it another name
-	links                 // gives it a further name, by which it could be changed
-	replaces              // is the destination of a renaming
+	opens          use = iota // opens it for writing, and may create it
+	truncates                 // truncates it, and follows a symbolic link
+	altersMetadata            // changes its metadata, and follows a symbolic link
+	altersLink                // changes its metadata, and does not follow a symbolic link
+	creates                   // fails if the file exists
+	removes                   // fails unless the file exists
+	renames                   // gives it another name
+	links                     // gives it a further name, by which it could be changed
+	replaces                  // is the destination of a renaming
 )
 
 const (
@@ -56,7 +56,7 @@ var fileCalls = func() map[uint32]fileCall {
 	}
 	byPath := func(u use, path int) []operand { return []operand{{use: u, path: path}} }
 	at := func(u use, flags int) []operand { return []operand{{u, 1, 2, flags}} }
-	byDescriptor := []operand{{use: alters, descriptor: 1}}
+	byDescriptor := []operand{{use: altersMetadata, descriptor: 1}}
 	renameat := fileCall{what: "rename", operands: []operand{{renames, 1, 2, 0}, {replaces, 3, 4, 0}}}
 	calls := map[uint32]fileCall{
 		syscall.SYS_OPENAT:    {"write", at(opens, 0), 3},
@@ -69,20 +69,20 @@ var fileCalls = func() map[uint32]fileCall {
 		syscall.SYS_LINKAT:    {"link", []operand{{links, 1, 2, 5}, {creates, 3, 4, 0}}, 0},
 
 		syscall.SYS_FCHMOD:       {"chmod", byDescriptor, 0},
-		syscall.SYS_FCHMODAT:     {"chmod", at(alters, 0), 0},
-		fchmodat2:                {"chmod", at(alters, 4), 0},
+		syscall.SYS_FCHMODAT:     {"chmod", at(altersMetadata, 0), 0},
+		fchmodat2:                {"chmod", at(altersMetadata, 4), 0},
 		syscall.SYS_FCHOWN:       {"chown", byDescriptor, 0},
-		syscall.SYS_FCHOWNAT:     {"chown", at(alters, 5), 0},
-		syscall.SYS_UTIMENSAT:    {"chtimes", at(alters, 4), 0},
-		syscall.SYS_SETXATTR:     {"setxattr", byPath(alters, 1), 0},
+		syscall.SYS_FCHOWNAT:     {"chown", at(altersMetadata, 5), 0},
+		syscall.SYS_UTIMENSAT:    {"chtimes", at(altersMetadata, 4), 0},
+		syscall.SYS_SETXATTR:     {"setxattr", byPath(altersMetadata, 1), 0},
 		syscall.SYS_LSETXATTR:    {"setxattr", byPath(altersLink, 1), 0},
 		syscall.SYS_FSETXATTR:    {"setxattr", byDescriptor, 0},
-		syscall.SYS_REMOVEXATTR:  {"setxattr", byPath(alters, 1), 0},
+		syscall.SYS_REMOVEXATTR:  {"setxattr", byPath(altersMetadata, 1), 0},
 		syscall.SYS_LREMOVEXATTR: {"setxattr", byPath(altersLink, 1), 0},
 		syscall.SYS_FREMOVEXATTR: {"setxattr", byDescriptor, 0},
-		setxattrat:               {"setxattr", at(alters, 3), 0},
-		removexattrat:            {"setxattr", at(alters, 3), 0},
-		fileSetattr:              {"setxattr", at(alters, 5), 0},
+		setxattrat:               {"setxattr", at(altersMetadata, 3), 0},
+		removexattrat:            {"setxattr", at(altersMetadata, 3), 0},
+		fileSetattr:              {"setxattr", at(altersMetadata, 5), 0},
 	}
 	if runtime.GOARCH == "arm64" {
 		const renameat1, renameat2 = 38, 276
@@ -102,10 +102,10 @@ var fileCalls = func() map[uint32]fileCall {
 		rename:  {"rename", append(byPath(renames, 1), byPath(replaces, 2)...), 0},
 		link:    {"link", append(byPath(links, 1), byPath(creates, 2)...), 0},
 		symlink: {"link", byPath(creates, 2), 0},
-		chmod:   {"chmod", byPath(alters, 1), 0},
-		chown:   {"chown", byPath(alters, 1), 0}, lchown: {"chown", byPath(altersLink, 1), 0},
-		utime: {"chtimes", byPath(alters, 1), 0}, utimes: {"chtimes", byPath(alters, 1), 0},
-		futimesat: {"chtimes", at(alters, 0), 0},
+		chmod:   {"chmod", byPath(altersMetadata, 1), 0},
+		chown:   {"chown", byPath(altersMetadata, 1), 0}, lchown: {"chown", byPath(altersLink, 1), 0},
+		utime: {"chtimes", byPath(altersMetadata, 1), 0}, utimes: {"chtimes", byPath(altersMetadata, 1), 0},
+		futimesat: {"chtimes", at(altersMetadata, 0), 0},
 	})
 	return calls
 }()
@@ -179,7 +179,7 @@ func (c call) target(o operand, openFlags uint64, isRooted bool) (t target, err 
 		if openFlags&temporaryFile != 0 { // The call creates a file without a name in the folder.
 			name, t.flags = name+"/#unnamed", syscall.O_CREAT
 		}
-	case truncates, alters, altersLink:
+	case truncates, altersMetadata, altersLink:
 		follows = o.use != altersLink && at&noFollow == 0 || strings.HasSuffix(name, "/")
 	default:
 	}

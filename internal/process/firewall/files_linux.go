@@ -12,10 +12,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// supervise returns which system calls to suspend for a command with the environment env. The entry Confined marks a
+// scopeFor returns which system calls to suspend for a command with the environment env. The entry Confined marks a
 // command that package confine launches in a sandbox. If env has that entry and a TMPDIR, supervise replaces the entry
 // by supervised, which tells the launcher to leave the checks of paths to the Firewall.
-func (f *Firewall) supervise(env []string) (s scope) {
+func (f *Firewall) scopeFor(env []string) (s scope) {
 	if !f.Outside { // Outside lets the command reach any server.
 		s = socketCalls
 	}
@@ -61,7 +61,7 @@ func (f *Firewall) checkTargets(c call, what string, targets []target, err error
 		return f.refuse(c, what, err.Error())
 	}
 	for i, t := range targets {
-		targets[i].path = namedPart(f.origin(c, t))
+		targets[i].path = shortenedPath(f.unmountedPath(c, t))
 	}
 	isClosed := func(t target) bool { return !f.zoneOf(t).IsOpen() && !c.opensStream(t) }
 	closed := slices.IndexFunc(targets, isClosed)
@@ -78,7 +78,7 @@ func (f *Firewall) checkTargets(c call, what string, targets []target, err error
 	case isDispensable(what, file, c.command()):
 		return syscall.EACCES
 	case targets[closed].use == links && !isClosed(targets[1]) && f.declinesLinkTo(file):
-		if !f.isLeftOver(c) {
+		if !f.isFromEarlierCommand(c) {
 			f.monitor.Decline(file)
 		}
 		return syscall.EXDEV
@@ -92,7 +92,7 @@ func (f *Firewall) recordChanges(c call, targets []target) syscall.Errno {
 	for _, t := range targets {
 		if f.zoneOf(t) != shm.ZoneCopy || t.use == creates && t.exists {
 			continue
-		} else if f.isLeftOver(c) {
+		} else if f.isFromEarlierCommand(c) {
 			return syscall.EACCES
 		}
 		f.monitor.Change(t.path)
@@ -126,7 +126,7 @@ func (f *Firewall) refuse(c call, what, file string) syscall.Errno {
 	case !c.isPending():
 	case f.isConfined:
 		f.note(c, what+" "+file)
-	case f.monitor != nil && !f.isLeftOver(c):
+	case f.monitor != nil && !f.isFromEarlierCommand(c):
 		child := ""
 		if c.isInChild() {
 			child = path.Base(c.command()[0])
@@ -159,7 +159,7 @@ func (c call) failure(t target) syscall.Errno {
 		return syscall.ENOENT
 	case t.exists && (t.use == creates || t.use == opens && t.flags&exclusive == exclusive):
 		return syscall.EEXIST
-	case t.use == alters, t.use == altersLink, t.use == links:
+	case t.use == altersMetadata, t.use == altersLink, t.use == links:
 		return 0
 	case (t.use == opens || t.use == truncates) && info != nil && info.IsDir():
 		return syscall.EISDIR

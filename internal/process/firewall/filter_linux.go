@@ -78,7 +78,7 @@ func filterProgram(s scope) []syscall.SockFilter {
 		case number == syscall.SYS_OPENAT:
 		case c.openFlags > 0: // openFlags is the position of the argument with the flags of an open call.
 			withBits(contentCalls, number, c.openFlags, writeFlags)
-		case c.operands[0].use == alters || c.operands[0].use == altersLink:
+		case c.operands[0].use == altersMetadata || c.operands[0].use == altersLink:
 			always(metadataCalls, notify, number)
 		default:
 			always(contentCalls, notify, number)

@@ -61,7 +61,7 @@ func (f *Firewall) Watch(monitor *writes.Monitor) {
 
 // Start is command.Start behind the firewall. Call Close when the command has ended, or has failed to start.
 func (f *Firewall) Start(command *exec.Cmd) (err error) {
-	s := f.supervise(command.Env)
+	s := f.scopeFor(command.Env)
 	if s == 0 {
 		return command.Start()
 	}
@@ -71,7 +71,7 @@ func (f *Firewall) Start(command *exec.Cmd) (err error) {
 	if f.thread, err = takeThread(s); err != nil {
 		return err
 	}
-	f.started = latestBirth() // Nothing else has the Firewall yet.
+	f.started = birthCutoff() // Nothing else has the Firewall yet.
 	f.thread.firewall.Store(f)
 	f.thread.commands <- command
 	return <-f.thread.results
@@ -99,15 +99,15 @@ func (f *Firewall) Reset() (refused []string) {
 	return refused
 }
 
-// Disown is for a command that makes one run after another. It completes the record of the latest run, and treats the
-// processes that exist now as left over from an earlier command, except keeper and its descendants.
-func (f *Firewall) Disown(keeper int) {
+// DisownLeftovers is for a command that makes one run after another. It completes the record of the latest run, and
+// treats the processes that exist now as left over from an earlier command, except keeper and its descendants.
+func (f *Firewall) DisownLeftovers(keeper int) {
 	if f.thread != nil {
 		f.thread.flush()
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.started, f.keeper, f.natives = latestBirth(), keeper, nil
+	f.started, f.keeper, f.natives = birthCutoff(), keeper, nil
 }
 
 // A thread has the seccomp filter, and passes it on to the commands that it starts. A filter cannot be removed, and
@@ -183,8 +183,8 @@ func (t *thread) run() {
 	}
 }
 
-// maxOwn bounds the inodes and the paths that a firewall remembers. Further sockets count as real servers.
-const maxOwn = 1 << 18
+// maxRemembered bounds the inodes and the paths that a firewall remembers. Further sockets count as real servers.
+const maxRemembered = 1 << 18
 
 type set map[string]bool
 
@@ -192,7 +192,7 @@ func (s *set) add(member string) {
 	if *s == nil {
 		*s = set{}
 	}
-	if len(*s) < maxOwn {
+	if len(*s) < maxRemembered {
 		(*s)[member] = true
 	}
 }

@@ -27,8 +27,8 @@ func (b birth) isAfter(other birth) bool {
 	return b.pid > other.pid || other.pid-b.pid > maxPerTick
 }
 
-// latestBirth returns a birth that precedes the births of all future processes.
-func latestBirth() birth {
+// birthCutoff returns a birth that precedes the births of all future processes.
+func birthCutoff() birth {
 	const clockBoottime, tick = 7, 10_000_000
 	var now syscall.Timespec
 	// After an error in either step, some earlier processes count as started later.
@@ -100,10 +100,10 @@ func (c call) isInChild() bool {
 	return c.status("Tgid") != thisProcess().pid
 }
 
-// isLeftOver reports whether the caller descends from an earlier command. Commands reuse seccomp filters, so the calls
-// of such a process reach the firewall of the current command. f.natives caches the threads that are not left over, and
-// the descendants of the process f.keeper never are; see Disown.
-func (f *Firewall) isLeftOver(c call) bool {
+// isFromEarlierCommand reports whether the caller descends from an earlier command. Commands reuse seccomp filters, so
+// the calls of such a process reach the firewall of the current command. f.natives caches the threads that are not left
+// over, and the descendants of the process f.keeper never are; see Disown.
+func (f *Firewall) isFromEarlierCommand(c call) bool {
 	thread := strconv.Itoa(int(c.pid))
 	if f.natives[thread] {
 		return false

@@ -17,11 +17,11 @@ const openTree, moveMount, openTreeAttr = 428, 429, 467
 // arguments that name the file: its folder descriptor, its path and its flags. Each call is treated as one that changes
 // the file's metadata (alters).
 var mountSources = map[uint32]operand{
-	syscall.SYS_MOUNT: {use: alters, path: 1},
-	openTree:          {alters, 1, 2, 3},
-	openTreeAttr:      {alters, 1, 2, 3},
+	syscall.SYS_MOUNT: {use: altersMetadata, path: 1},
+	openTree:          {altersMetadata, 1, 2, 3},
+	openTreeAttr:      {altersMetadata, 1, 2, 3},
 	// An empty path refers to the result of open_tree, which was recorded by that call.
-	moveMount: {alters, 1, 2, 0},
+	moveMount: {altersMetadata, 1, 2, 0},
 }
 
 // An identity is the same for all paths of a file.
@@ -36,7 +36,7 @@ func (c call) identify(route string) (_ identity, isMountRoot bool, _ error) {
 	if err != nil {
 		return identity{}, false, err
 	}
-	words, err := inspect(c, func() (words [32]uint64, _ error) { // struct statx
+	words, err := readProc(c, func() (words [32]uint64, _ error) { // struct statx
 		_, _, errno := syscall.Syscall6(uintptr(abi.statx), 0, uintptr(unsafe.Pointer(name)), noFollow, wantsInode,
 			uintptr(unsafe.Pointer(&words)), 0)
 		if errno != 0 {
@@ -68,14 +68,14 @@ func (f *Firewall) recordMount(c call, source operand) syscall.Errno {
 	t, err := c.target(source, 0, false)
 	if errors.Is(err, errUnreadable) {
 		return f.refuse(c, "mount", err.Error())
-	} else if len(f.sources) == maxOwn {
+	} else if len(f.sources) == maxRemembered {
 		return syscall.ENOSPC // as when there are too many mounts
 	}
 	id, _, err := c.identify(t.route)
 	if err != nil { // Without a source, the call either fails or needs no source.
 		return 0
 	}
-	t.path = f.origin(c, t)
+	t.path = f.unmountedPath(c, t)
 	f.sources[id] = t.path
 	if !f.zoneOf(t).IsOpen() { // The source is write-protected.
 		closedSources.Lock()
@@ -98,8 +98,8 @@ func (f *Firewall) hasSources() bool {
 	return len(f.sources)+len(closedSources.paths) > 0
 }
 
-// origin returns the path that a file has without the bind mounts of the commands.
-func (f *Firewall) origin(c call, t target) string {
+// unmountedPath returns the path that a file has without the bind mounts of the commands.
+func (f *Firewall) unmountedPath(c call, t target) string {
 	if !f.hasSources() || t.path == "" || strings.HasPrefix(t.path, "/proc/") {
 		return t.path
 	}

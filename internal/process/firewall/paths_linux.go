@@ -28,8 +28,8 @@ func isTooLong(path string) bool {
 	return len(path) >= syscall.PathMax || strings.Contains(path, unnamed)
 }
 
-// namedPart returns a path or, if the path is too long, its deepest ancestor that is short enough.
-func namedPart(name string) string {
+// shortenedPath returns a path or, if the path is too long, its deepest ancestor that is short enough.
+func shortenedPath(name string) string {
 	name, _, _ = strings.Cut(name, unnamed)
 	for len(name) >= syscall.PathMax {
 		name = path.Dir(name)
@@ -51,7 +51,7 @@ func isNameless(link string) bool {
 }
 
 func (c call) lstat(p place) (fs.FileInfo, error) {
-	return inspect(c, func() (fs.FileInfo, error) { return os.Lstat(p.route) })
+	return readProc(c, func() (fs.FileInfo, error) { return os.Lstat(p.route) })
 }
 
 // direct returns the place with the fastest route that still leads to the right file.
@@ -81,7 +81,7 @@ func (c call) folder(link string) (place, error) {
 func (c call) climb(link string) (string, error) {
 	const onlyPath = 0o10000000 // O_PATH
 	const flags = onlyPath | syscall.O_DIRECTORY | syscall.O_CLOEXEC
-	folder, err := inspect(c, func() (int, error) { return syscall.Open(link, flags, 0) })
+	folder, err := readProc(c, func() (int, error) { return syscall.Open(link, flags, 0) })
 	for levels := 0; err == nil; levels++ {
 		current := folder
 		text, linkErr := c.readLink("/proc/self/fd/" + strconv.Itoa(current))

@@ -103,7 +103,8 @@ func TestALeftoverChildIsRefusedWithoutAReport(t *testing.T) {
 	require.Equal(t, before, statesOf(t, top))
 }
 
-// After Firewall.Disown, an orphaned child counts as left over from an earlier command, so its write is not recorded.
+// After Firewall.DisownLeftovers, an orphaned child counts as left over from an earlier command, so its write is not
+// recorded.
 func TestADisownedChildIsNotReportedAndItsCommandContinues(t *testing.T) {
 	if err := Check(); err != nil {
 		t.Skip(err)
@@ -122,7 +123,7 @@ func TestADisownedChildIsNotReportedAndItsCommandContinues(t *testing.T) {
 	defer wall.Close()
 
 	_, _ = said.Read(make([]byte, 1))
-	wall.Disown(command.Process.Pid)
+	wall.DisownLeftovers(command.Process.Pid)
 	_, _ = wake.WriteString("\n")
 	_, _ = said.Read(make([]byte, 1))
 	require.NoError(t, errors.Join(input.Close(), command.Wait()))

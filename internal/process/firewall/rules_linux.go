@@ -31,7 +31,7 @@ func (f *Firewall) handle(c call) {
 	}
 	c.hasMounts = f.sources != nil // sources records the command's bind mounts
 	err := c.send(f.decide(c))
-	if (err != nil || c.followsGap) && f.monitor != nil {
+	if (err != nil || c.followsLostCall) && f.monitor != nil {
 		f.monitor.Interrupt() // records that a call may have failed with EINTR because it waited for the firewall
 	}
 }
@@ -177,7 +177,7 @@ func readTable(name string) string {
 // note records a refusal, for Close to return.
 func (f *Firewall) note(c call, what string) {
 	line := "refused " + what
-	if len(f.refused) < maxRefused && !slices.Contains(f.refused, line) && !f.isLeftOver(c) {
+	if len(f.refused) < maxRefused && !slices.Contains(f.refused, line) && !f.isFromEarlierCommand(c) {
 		f.refused = append(f.refused, line)
 	}
 }

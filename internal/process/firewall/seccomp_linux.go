@@ -111,9 +111,9 @@ type notification struct {
 // A call is a suspended system call. For a call on a socket, the first argument is the descriptor.
 type call struct {
 	notification
-	listener   listener
-	followsGap bool // An earlier call was interrupted before the listener could receive it.
-	hasMounts  bool // The command has mounted something, so it may resolve a path differently than this process.
+	listener        listener
+	followsLostCall bool // An earlier call was interrupted before the listener could receive it.
+	hasMounts       bool // The command has mounted something, so it may resolve a path differently than this process.
 }
 
 // serve passes each suspended call to handle, which must reply to it.
@@ -122,7 +122,7 @@ func (l listener) serve(handle func(call)) {
 		c := call{listener: l}
 		switch err := l.ioctl(seccompIoctlNotifRecv, unsafe.Pointer(&c.notification)); {
 		case err == nil:
-			c.followsGap, next = c.id != next, c.id+1
+			c.followsLostCall, next = c.id != next, c.id+1
 			handle(c)
 		case !errors.Is(err, syscall.ENOENT): // ENOENT only says that the caller was interrupted.
 			_ = syscall.Close(int(l)) // From now on, the kernel fails the calls.

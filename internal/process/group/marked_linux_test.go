@@ -25,7 +25,7 @@ func TestKillMarkedKillsAProcessThatLeftItsGroup(t *testing.T) {
 	require.NoError(t, err)
 	defer input.Close()
 	defer inputWriter.Close()
-	mark := "TMPDIR=" + RunName()
+	mark := "TMPDIR=" + NewTempPath()
 	command := exec.CommandContext(t.Context(), "sh", "-c", `(setsid sh -c 'echo; read -r a <&4' &) | read -r a`)
 	command.Env, command.ExtraFiles = append(os.Environ(), mark), []*os.File{writer, input}
 	require.NoError(t, Run(command))
@@ -36,6 +36,6 @@ func TestKillMarkedKillsAProcessThatLeftItsGroup(t *testing.T) {
 }
 
 func TestRunNameIsShort(t *testing.T) {
-	require.Regexp(t, `^wt\w{11}$`, filepath.Base(RunName()))
-	require.NotEqual(t, RunName(), RunName())
+	require.Regexp(t, `^wt\w{11}$`, filepath.Base(NewTempPath()))
+	require.NotEqual(t, NewTempPath(), NewTempPath())
 }

@@ -23,7 +23,7 @@ var (
 // TempOwner returns the token that distinguishes the temporary names of this process from the names of other processes.
 func TempOwner() string { return tempOwner }
 
-// shortOwner returns the abbreviation of a TempOwner token that the names from RunName contain.
+// shortOwner returns the abbreviation of a TempOwner token that the names from NewTempPath contain.
 func shortOwner(owner string) string {
 	n, _ := strconv.ParseUint(owner, 16, 40)
 	return fmt.Sprintf("%06s", base36(n>>9))
@@ -45,23 +45,23 @@ func TempName(kind string) string {
 	return tempPath(fmt.Sprintf("windtunnel-%s-%s%06x", kind, tempOwner, tempCount.Add(1)%(1<<24)))
 }
 
-// RunName returns a new path for the TMPDIR of a test. It is short, because tests create Unix sockets below it, whose
-// paths may have only 107 bytes.
-func RunName() string {
+// NewTempPath returns a new path for the TMPDIR of a test. It is short, because tests create Unix sockets below it,
+// whose paths may have only 107 bytes.
+func NewTempPath() string {
 	return tempPath(fmt.Sprintf("wt%s%05s", runOwner, base36(uint64(tempCount.Add(1)%(1<<25)))))
 }
 
-// KeptName is like RunName, for a folder that package leftovers never removes.
+// KeptName is like NewTempPath, for a folder that package leftovers never removes.
 func KeptName() string {
-	folder, name := filepath.Split(RunName())
+	folder, name := filepath.Split(NewTempPath())
 	return folder + "go" + name[len("wt"):]
 }
 
-// IsTempName reports whether base has the form of the last element of a TempName, a RunName or a KeptName.
+// IsTempName reports whether base has the form of the last element of a TempName, a NewTempPath or a KeptName.
 func IsTempName(base string) bool { return tempNames().MatchString(base) }
 
-// IsTempNameOf reports whether base is the last element of a TempName or a RunName of the process whose TempOwner is
-// owner.
+// IsTempNameOf reports whether base is the last element of a TempName or a NewTempPath of the process whose TempOwner
+// is owner.
 func IsTempNameOf(owner, base string) bool {
 	if len(owner) != len(tempOwner) || !IsTempName(base) {
 		return false
@@ -90,9 +90,9 @@ func TempVariables(folder string) []string {
 
 func base36(n uint64) string { return strconv.FormatUint(n, 36) }
 
-// RunFolder makes a folder with a RunName, which the caller removes.
-func RunFolder() (string, error) {
-	folder := RunName()
+// MakeTempFolder makes a folder with a NewTempPath, which the caller removes.
+func MakeTempFolder() (string, error) {
+	folder := NewTempPath()
 	return folder, os.Mkdir(folder, 0o700)
 }
 

@@ -40,7 +40,7 @@ type Ended struct {
 func (t Test) Run(ctx context.Context) (_ Ended, err error) {
 	folder := t.Temporary
 	if folder == "" {
-		if folder, err = RunFolder(); err != nil {
+		if folder, err = MakeTempFolder(); err != nil {
 			return Ended{}, err
 		}
 		defer scratch.Remove(folder)

@@ -31,7 +31,7 @@ func TestCommand(t *testing.T) {
 	if kind == "guarded" {
 		require.NoError(t, Guard(os.TempDir()))
 	}
-	names := []string{group.TempName("build"), group.RunName()}
+	names := []string{group.TempName("build"), group.NewTempPath()}
 	if kind == "keeping" {
 		names = append(names, group.KeptName())
 	}

@@ -58,14 +58,14 @@ type binaryHistory struct {
 type history struct {
 	tally
 	binary    *binaryHistory
-	long      bool            // its latest process exceeded maxTestCPU, or its first run maxFirstRunTime
+	tooSlow   bool            // its latest process exceeded maxTestCPU, or its first run maxFirstRunTime
 	confirmed map[string]bool // the failure keys that a new process has reproduced
 }
 
 // servable reports whether the next run may be served. The first run of a binary is never served, because a new process
 // can safely find out whether anything prevents sharing the start.
 func (h *history) servable() bool {
-	return h.binary.processes > 0 && h.binary.obstacle == "" && h.obstacle == "" && !h.long
+	return h.binary.processes > 0 && h.binary.obstacle == "" && h.obstacle == "" && !h.tooSlow
 }
 
 // limit returns the real time after which a served run is given up.
@@ -109,7 +109,7 @@ func (p *Pool) Observe(test Test, results shm.Results, cpu time.Duration) {
 	defer p.mu.Unlock()
 	h := p.history(test)
 	h.processes++
-	h.long = cpu-time.Duration(start.CPU) > maxTestCPU
+	h.tooSlow = cpu-time.Duration(start.CPU) > maxTestCPU
 	h.obstacle = cmp.Or(h.obstacle, obstacleTexts[start.Obstacle])
 	b := h.binary
 	b.processes++

@@ -76,7 +76,7 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 	switch {
 	// A run in a new process will show why it takes so long.
 	case errors.Is(err, errTooLong) && min(r.Timeout, limit) < maxRunTime:
-		p.discard(ctx, s, r.Test, func(h *history) { h.long = true })
+		p.discard(ctx, s, r.Test, func(h *history) { h.tooSlow = true })
 	case err != nil && (!obstructed || !s.cleanUp()):
 		p.discard(ctx, s, r.Test, func(h *history) { h.obstacle = cmp.Or(h.obstacle, err.Error()) })
 	default:

@@ -51,7 +51,7 @@ func (s *server) start(ctx context.Context, r Request) (err error) {
 	if s.memory, err = memfile.Share[shm.Run]("run"); err != nil {
 		return err
 	}
-	if s.folder, err = group.RunFolder(); err != nil {
+	if s.folder, err = group.MakeTempFolder(); err != nil {
 		return err
 	}
 	if err := r.Write(s.memory.File); err != nil {
@@ -177,7 +177,7 @@ func (s *server) cleanUp() (ok bool) {
 	if s.memory.Value.Start.Obstacle != shm.ObstacleRank {
 		// KillMarked kills the descendants that have left the process group, and finds them by this variable.
 		group.KillMarked(s.command, "TMPDIR="+s.folder)
-		s.wall.Disown(s.command.Process.Pid)
+		s.wall.DisownLeftovers(s.command.Process.Pid)
 	}
 	s.wall.Reset()
 	return s.waiting && s.clearFolder() == nil

@@ -15,7 +15,7 @@ import (
 // Only a process within a new network namespace can bring up its loopback interface. So this program starts itself
 // there as a helper, with the constant helper as argv[0]. The helper brings up the interface, and then executes the
 // command.
-const helper, self = "windtunnel-sandbox", "/proc/self/exe"
+const helper, selfPath = "windtunnel-sandbox", "/proc/self/exe"
 
 // hasHelper says that this program has called RunHelperIfAsked. A program that has not, such as a test binary, would
 // run its main function again in place of the helper.
@@ -74,7 +74,7 @@ var namespaces = sync.OnceValue(func() *syscall.SysProcAttr {
 			AmbientCaps: []uintptr{unix.CAP_NET_ADMIN},
 		},
 	} {
-		probe := &exec.Cmd{Path: self, Args: []string{helper}, SysProcAttr: attributes}
+		probe := &exec.Cmd{Path: selfPath, Args: []string{helper}, SysProcAttr: attributes}
 		if probe.Run() == nil {
 			return attributes
 		}
@@ -94,5 +94,5 @@ func Unshare(command *exec.Cmd) {
 	a := command.SysProcAttr
 	a.Cloneflags, a.AmbientCaps = wanted.Cloneflags, wanted.AmbientCaps
 	a.UidMappings, a.GidMappings = wanted.UidMappings, wanted.GidMappings
-	command.Path, command.Args = self, append([]string{helper, command.Path}, command.Args...)
+	command.Path, command.Args = selfPath, append([]string{helper, command.Path}, command.Args...)
 }

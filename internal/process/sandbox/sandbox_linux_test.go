@@ -54,7 +54,7 @@ func checkIsolation(t *testing.T) {
 	require.NoError(t, err)
 	defer output.Close()
 
-	command := exec.CommandContext(t.Context(), self, tcp.Addr().String(), unix.Addr().String())
+	command := exec.CommandContext(t.Context(), selfPath, tcp.Addr().String(), unix.Addr().String())
 	command.Args[0], command.Stdout, command.Stderr = "client", output, output
 	require.EqualError(t, Sandbox{}.Run(command, func() {}), "exit status 7")
 	printed, err := os.ReadFile(output.Name())
@@ -77,7 +77,7 @@ func TestIsolationHoldsForAnOrdinaryUser(t *testing.T) {
 		t.Skip("the other tests already run as an ordinary user")
 	}
 	const nobody = 65534
-	command := exec.CommandContext(t.Context(), self, "-test.v", "-test.run=OwnSockets|WithoutNamespaces")
+	command := exec.CommandContext(t.Context(), selfPath, "-test.v", "-test.run=OwnSockets|WithoutNamespaces")
 	command.Dir, command.Env = "/", []string{"TMPDIR=/tmp"}
 	command.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	output, err := command.CombinedOutput()

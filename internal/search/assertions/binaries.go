@@ -39,7 +39,7 @@ func (b *Binaries) linked(binary string) ([]library, error) {
 	linked := slices.DeleteFunc(slices.Clone(libraries), func(l library) bool {
 		return !bytes.Contains(table, []byte("\x00"+l.path+"."))
 	})
-	linked = slices.CompactFunc(linked, func(a, b library) bool { return a.variable == b.variable })
+	linked = slices.CompactFunc(linked, func(a, b library) bool { return a.reportEnvVar == b.reportEnvVar })
 	if b.known == nil {
 		b.known, b.clusters = map[string][]library{}, map[string]bool{}
 	}

@@ -41,14 +41,14 @@ func OfRun(r overlay.Result, failed bool) (reports []overlay.Assertion) {
 	return reports
 }
 
-// BrokenCheck reports whether c counts the runs in which a cluster's check, named c.Name, has failed.
-func (c Count) BrokenCheck() bool { return c.Kind == brokenKind }
+// IsBrokenCheck reports whether c counts the runs in which a cluster's check, named c.Name, has failed.
+func (c Count) IsBrokenCheck() bool { return c.Kind == brokenKind }
 
 // declaredCheck returns the cluster check that a call declares. ok is false for other calls, and for a check whose name
 // is computed. There is no type information, so a method is recognized by its name and its arguments, in a file that
 // imports the package.
 func declaredCheck(file *ast.File, call *ast.CallExpr) (d Declared, ok bool) {
-	qualifier, method := called(call.Fun)
+	qualifier, method := calleeName(call.Fun)
 	if n, known := clusterArguments[method]; !known || len(call.Args) != n || qualifier == "." {
 		return d, false
 	}

@@ -14,6 +14,6 @@ func (l *Log) Inherit(command *exec.Cmd) {
 	for _, file := range l.files {
 		command.ExtraFiles = append(command.ExtraFiles, file.File)
 		descriptor := len(command.ExtraFiles) + 2
-		command.Env = append(command.Env, fmt.Sprintf("%s=/proc/self/fd/%d", file.library.variable, descriptor))
+		command.Env = append(command.Env, fmt.Sprintf("%s=/proc/self/fd/%d", file.library.reportEnvVar, descriptor))
 	}
 }

@@ -34,9 +34,9 @@ func demanded(kind string) bool { return kind == always || kind == sometimes || 
 
 // library is a package with assertions.
 type library struct {
-	path     string
-	variable string // the environment variable that names the file for the library's reports
-	fromEnd  int    // which argument has an assertion's name, counted from the end: 1 is the last
+	path           string
+	reportEnvVar   string // the environment variable that names the file for the library's reports
+	nameArgFromEnd int    // which argument has an assertion's name, counted from the end: 1 is the last
 	// parse reads a line of the report file. ok is false for a line that is not about an assertion.
 	parse func(line []byte) (a overlay.Assertion, ok bool)
 }

@@ -58,7 +58,7 @@ func (l *Log) Env() []string {
 	}
 	var env []string
 	for _, file := range l.files {
-		env = append(env, file.library.variable+"="+file.path())
+		env = append(env, file.library.reportEnvVar+"="+file.path())
 	}
 	return env
 }

@@ -45,12 +45,12 @@ func declaredIn(name string, text []byte) []Declared {
 			all = append(all, d)
 			continue
 		}
-		qualifier, function := called(call.Fun)
+		qualifier, function := calleeName(call.Fun)
 		library, ok := imported[qualifier]
-		if !ok || kindOf(function) == "" || len(call.Args) < library.fromEnd {
+		if !ok || kindOf(function) == "" || len(call.Args) < library.nameArgFromEnd {
 			continue
 		}
-		argument := call.Args[len(call.Args)-library.fromEnd]
+		argument := call.Args[len(call.Args)-library.nameArgFromEnd]
 		d := Declared{Kind: kindOf(function), File: name, Line: positions.Position(call.Lparen).Line}
 		d.Name = types.ExprString(argument)
 		if literal, ok := argument.(*ast.BasicLit); ok {
@@ -79,11 +79,11 @@ func importsOf(file *ast.File) map[string]library {
 	return imported
 }
 
-// called returns the package and the name of a function that is called. The package is "." if the call names none.
-func called(function ast.Expr) (qualifier, name string) {
+// calleeName returns the package and the name of a function that is called. The package is "." if the call names none.
+func calleeName(function ast.Expr) (qualifier, name string) {
 	switch f := function.(type) {
 	case *ast.IndexExpr: // with a type argument
-		return called(f.X)
+		return calleeName(f.X)
 	case *ast.Ident:
 		return ".", f.Name
 	case *ast.SelectorExpr:

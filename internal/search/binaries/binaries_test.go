@@ -180,14 +180,14 @@ func TestAnotherLinkerOrSettingGivesAnotherKey(t *testing.T) {
 		func() { m.addToGOFLAGS("-buildmode=pie") },
 	} {
 		change()
-		hash, ok := m.recipe.linker(t.Context(), m.folder)
+		hash, ok := m.recipe.linkerHash(t.Context(), m.folder)
 		require.True(t, ok)
 		require.NotContains(t, seen, hash)
 		seen[hash] = true
 	}
 	for _, flags := range []string{"-a", "-ldflags=-extldflags=-lvalue"} {
 		toolchain.Flags = flags
-		_, ok := m.recipe.linker(t.Context(), m.folder)
+		_, ok := m.recipe.linkerHash(t.Context(), m.folder)
 		require.False(t, ok, flags)
 	}
 }

@@ -38,7 +38,7 @@ func (r Recipe) keys(ctx context.Context, targets []Target) []string {
 	if len(targets) == 0 {
 		return keys
 	}
-	linker, ok := r.linker(ctx, targets[0].Folder)
+	linker, ok := r.linkerHash(ctx, targets[0].Folder)
 	if !ok {
 		return keys
 	}
@@ -62,9 +62,9 @@ func (r Recipe) keys(ctx context.Context, targets []Target) []string {
 	return keys
 }
 
-// linker returns a hash of the linker, and of the linker settings that no build ID covers. ok is false if no binary can
-// be cached with these settings.
-func (r Recipe) linker(ctx context.Context, folder string) (hash string, ok bool) {
+// linkerHash returns a hash of the linker, and of the linker settings that no build ID covers. ok is false if no binary
+// can be cached with these settings.
+func (r Recipe) linkerHash(ctx context.Context, folder string) (hash string, ok bool) {
 	text, err := gotool.Output(r.command(ctx, folder,
 		"env", "-json", "GOROOT", "GOTOOLDIR", "GO_EXTLINK_ENABLED", "CC", "CXX", "CGO_LDFLAGS"))
 	var env map[string]string

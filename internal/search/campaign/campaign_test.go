@@ -226,9 +226,9 @@ func TestWatchRewritesItsLineOnATerminalOnly(t *testing.T) {
 		var b bytes.Buffer
 		demands := map[string]explore.Demands{"s": {Sometimes: []string{"x", "y"}}}
 		w := campaign.NewWatch(&b, terminal, demands, begun)
-		w.Saw(ran(&explore.Failure{Key: "k", Message: "a"}, "x", "not demanded"), begun)
-		w.Saw(ran(&explore.Failure{Key: "k", Message: "b"}, "x"), begun.Add(time.Second))
-		w.Saw(ran(nil), begun.Add(20*time.Second))
+		w.RecordRun(ran(&explore.Failure{Key: "k", Message: "a"}, "x", "not demanded"), begun)
+		w.RecordRun(ran(&explore.Failure{Key: "k", Message: "b"}, "x"), begun.Add(time.Second))
+		w.RecordRun(ran(nil), begun.Add(20*time.Second))
 		w.End()
 		return b.String()
 	}
@@ -261,7 +261,7 @@ func TestAScenarioEndsWhenItsRunsHaveNothingNew(t *testing.T) {
 	}
 	quiet := campaign.NewQuiet(search.Scenarios, 3)
 	done := false
-	search.Choose, search.Each = quiet.Choose, func(ran explore.Ran) { done = quiet.Saw(ran) }
+	search.Choose, search.Each = quiet.Choose, func(ran explore.Ran) { done = quiet.RecordRun(ran) }
 	_, err := search.Explore(t.Context())
 	require.NoError(t, err)
 	require.True(t, done)

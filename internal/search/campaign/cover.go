@@ -31,8 +31,8 @@ type Coverage struct {
 	saved       time.Time
 }
 
-// Covered returns the coverage of this process, which is kept in the folder out, or nil if it has no counters.
-func Covered(out string) *Coverage {
+// OwnCoverage returns the coverage of this process, which is kept in the folder out, or nil if it has no counters.
+func OwnCoverage(out string) *Coverage {
 	if source := os.Getenv(sourceVariable); source != "" {
 		return &Coverage{source: source, out: out}
 	}

@@ -69,8 +69,8 @@ func featuresOf(o explore.Outcome) (all []feature) {
 	return all
 }
 
-// Saw counts a run, and reports whether all scenarios are quiet now.
-func (q *Quiet) Saw(ran explore.Ran) (done bool) {
+// RecordRun counts a run, and reports whether all scenarios are quiet now.
+func (q *Quiet) RecordRun(ran explore.Ran) (done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	l := &q.scenarios[q.index[ran.Scenario]]

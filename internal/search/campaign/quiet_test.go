@@ -31,7 +31,7 @@ func preferNovel(limit, sites int) (runs [10]int) {
 		if i == len(runs)-1 && runs[i]%5 == 0 {
 			ran.Outcome.SiteFaults = []explore.Branch{{Point: strconv.Itoa(min(runs[i]/5, sites-1)), Taken: 1}}
 		}
-		quiet.Saw(ran)
+		quiet.RecordRun(ran)
 		runs[i]++
 	}
 	return runs

@@ -38,24 +38,26 @@ func Summary(out io.Writer, r Result) {
 		}
 		fmt.Fprintf(out, "  %s\n", gap)
 	}
-	conclude(out, r)
+	printConclusion(out, r)
 }
 
-// conclude prints how the runs have ended, the failures and the totals, and then the verdict unless the totals show it.
-func conclude(out io.Writer, r Result) {
+// printConclusion prints how the runs have ended, the failures and the totals, and then the verdict unless the totals
+// show it.
+func printConclusion(out io.Writer, r Result) {
 	a := r.Account()
 	for _, line := range a.Lines() {
 		fmt.Fprintln(out, line)
 	}
-	failed(out, r)
+	printFailures(out, r)
 	fmt.Fprintln(out, totals(r))
 	if !r.Failed() && a.Objection(false) != "" { // An objection says why a search without failures is no pass.
 		fmt.Fprintln(out, a.Conclusion(false))
 	}
 }
 
-// failed lists everything that the totals count as a failure, each once, since the full reports may be pages above.
-func failed(out io.Writer, r Result) {
+// printFailures lists everything that the totals count as a failure, each once, since the full reports may be pages
+// above.
+func printFailures(out io.Writer, r Result) {
 	for _, err := range r.Unreadable {
 		fmt.Fprintf(out, "failed: %v\n", err)
 	}

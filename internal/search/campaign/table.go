@@ -45,7 +45,7 @@ func Table(out io.Writer, r Result) {
 	for _, line := range highest(r) {
 		fmt.Fprintln(out, line)
 	}
-	conclude(out, r)
+	printConclusion(out, r)
 }
 
 // highest returns a line for each watermark with its highest value and the first scenario that reached it.

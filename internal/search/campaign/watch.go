@@ -24,12 +24,12 @@ type Watch struct {
 	begun    time.Time
 	printed  time.Time // when the last line was printed
 
-	// named has the states that the scenarios must reach, and reached has the named states that runs have reached.
-	named, reached map[state]bool
-	failures       findings.ByCause[struct{}]
-	runs           int
-	virtual        time.Duration
-	hasLine        bool // the terminal shows a progress line
+	// required has the states that the scenarios must reach, and reached has the named states that runs have reached.
+	required, reached map[state]bool
+	failures          findings.ByCause[struct{}]
+	runs              int
+	virtual           time.Duration
+	hasLine           bool // the terminal shows a progress line
 }
 
 // state is a coverage state of a scenario.
@@ -41,23 +41,24 @@ func NewWatch(
 ) *Watch {
 	w := &Watch{
 		out: out, terminal: terminal, begun: now, printed: now,
-		named: map[state]bool{}, reached: map[state]bool{},
+		required: map[state]bool{}, reached: map[state]bool{},
 		failures: findings.ByCause[struct{}]{Variants: true},
 	}
 	for scenario, d := range demands {
 		for _, name := range d.Sometimes {
-			w.named[state{scenario, name}] = true
+			w.required[state{scenario, name}] = true
 		}
 	}
 	return w
 }
 
-// Saw records a run that ended at now, and prints a progress line if one is due. It must not be called concurrently.
-func (w *Watch) Saw(ran explore.Ran, now time.Time) {
+// RecordRun records a run that ended at now, and prints a progress line if one is due. It must not be called
+// concurrently.
+func (w *Watch) RecordRun(ran explore.Ran, now time.Time) {
 	w.runs++
 	w.virtual += ran.Outcome.Virtual
 	for _, c := range ran.Outcome.Reached {
-		if s := (state{ran.Scenario, c.Name}); w.named[s] {
+		if s := (state{ran.Scenario, c.Name}); w.required[s] {
 			w.reached[s] = true
 		}
 	}
@@ -84,7 +85,7 @@ func (w *Watch) Saw(ran explore.Ran, now time.Time) {
 func (w *Watch) line(now time.Time) string {
 	return fmt.Sprintf("%d runs, %.0f/s, %.4f virtual years, states %d of %d, failures %d",
 		w.runs, float64(w.runs)/now.Sub(w.begun).Seconds(), float64(w.virtual)/year,
-		len(w.reached), len(w.named), len(w.failures.All()))
+		len(w.reached), len(w.required), len(w.failures.All()))
 }
 
 // End removes the line from the terminal.

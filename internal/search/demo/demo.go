@@ -35,9 +35,9 @@ func (c Clone) Show(ctx context.Context, screen *Screen, faults []Fault) error {
 		return err
 	}
 	defer scratch.Remove(temporary)
-	s := &show{Clone: c, screen: screen, scratch: temporary}
+	s := &demoRun{Clone: c, screen: screen, scratch: temporary}
 	if len(faults) > 1 {
-		err := screen.while("building the simulation with switchable mutants", func() (err error) {
+		err := screen.showProgressWhile("building the simulation with switchable mutants", func() (err error) {
 			s.shared, err = c.buildShared(ctx, faults, temporary)
 			return err
 		})
@@ -59,20 +59,20 @@ func (c Clone) Show(ctx context.Context, screen *Screen, faults []Fault) error {
 	return nil
 }
 
-// show is the state that the demos of several faults share.
-type show struct {
+// demoRun is the state that the demos of several faults share.
+type demoRun struct {
 	Clone
 	screen    *Screen
 	scratch   string            // the temporary folder for built programs
 	shared    map[string]player // binaries of the player command that have a mutant switched on, by mutant ID
-	untouched player            // the player without any mutant; zero until it is built
+	unmutated player            // the player without any mutant; zero until it is built
 }
 
 // files are the paths that the demo of one fault writes: its folder, the failure file and the HTML report.
 type files struct{ folder, failure, page string }
 
 // fault runs the demo of one fault.
-func (s *show) fault(ctx context.Context, f Fault) error {
+func (s *demoRun) fault(ctx context.Context, f Fault) error {
 	folder := filepath.Join(s.root, filepath.FromSlash(outFolder), f.Name)
 	out := files{folder, filepath.Join(folder, "failure.json"), filepath.Join(folder, "failure.html")}
 	if err := os.MkdirAll(folder, 0o755); err != nil {
@@ -89,7 +89,7 @@ func (s *show) fault(ctx context.Context, f Fault) error {
 	}
 	mutated, built := s.shared[m.ID]
 	if !built {
-		err := s.screen.while("building the simulation with the bug", func() (err error) {
+		err := s.screen.showProgressWhile("building the simulation with the bug", func() (err error) {
 			mutated, err = s.buildMutated(ctx, f, overlay)
 			return err
 		})
@@ -108,7 +108,7 @@ func (s *show) fault(ctx context.Context, f Fault) error {
 	if err := s.replay(ctx, mutated, out); err != nil {
 		return err
 	}
-	if err := s.control(ctx, f, out); err != nil {
+	if err := s.runControl(ctx, f, out); err != nil {
 		return err
 	}
 	s.screen.line("")
@@ -119,11 +119,11 @@ func (s *show) fault(ctx context.Context, f Fault) error {
 
 // buildMutated builds the player for one fault. If the mutant can be switched on at run time, the same program also
 // serves as the real code, which saves a build. The demo of all faults still builds the untouched source.
-func (s *show) buildMutated(ctx context.Context, f Fault, overlay string) (player, error) {
+func (s *demoRun) buildMutated(ctx context.Context, f Fault, overlay string) (player, error) {
 	if s.shared == nil && f.buildFlags() == nil {
 		switched, err := s.buildShared(ctx, []Fault{f}, s.scratch)
 		if mutated, ok := switched[f.Mutants[0].ID]; ok || err != nil {
-			s.untouched = player{path: mutated.path}
+			s.unmutated = player{path: mutated.path}
 			return mutated, err
 		}
 	}
@@ -131,7 +131,7 @@ func (s *show) buildMutated(ctx context.Context, f Fault, overlay string) (playe
 }
 
 // reintroduce writes the overlay of a mutant, shows its changes, and returns its path.
-func (s *show) reintroduce(f Fault, m mutate.Mutant, out files) (overlay string, err error) {
+func (s *demoRun) reintroduce(f Fault, m mutate.Mutant, out files) (overlay string, err error) {
 	s.screen.step(1, "Reintroduce the bug", "in a build overlay; your files stay as they are")
 	if f.Analogue {
 		s.screen.text("The original was a missing method. This analogue: " + m.What + ".")
@@ -153,7 +153,7 @@ func (s *show) reintroduce(f Fault, m mutate.Mutant, out files) (overlay string,
 }
 
 // search finds, shrinks and reports the failure.
-func (s *show) search(ctx context.Context, mutated player, f Fault, out files, command string) error {
+func (s *demoRun) search(ctx context.Context, mutated player, f Fault, out files, command string) error {
 	s.screen.step(2, "Search", fmt.Sprintf("random schedules of scenario %s, on virtual time", f.Scenario))
 	request := SearchRequest{
 		Scenario: f.Scenario, Invariant: f.Mutants[0].Invariant, File: out.failure, Page: out.page, Replay: command,
@@ -178,7 +178,7 @@ func (s *show) search(ctx context.Context, mutated player, f Fault, out files, c
 	return err
 }
 
-func (s *show) searched(p Search) {
+func (s *demoRun) searched(p Search) {
 	virtual := p.Virtual.Round(time.Second)
 	if !p.Done {
 		s.screen.progress(fmt.Sprintf("%d schedules, %v simulated", p.Runs, virtual))
@@ -188,7 +188,7 @@ func (s *show) searched(p Search) {
 	s.screen.step(3, "Shrink", "undo each random choice that the failure does not need")
 }
 
-func (s *show) shrunk(p Shrink) {
+func (s *demoRun) shrunk(p Shrink) {
 	if !p.Done {
 		s.screen.progress(fmt.Sprintf("%d of %d choices left after %d runs", p.Left, p.Before, p.Runs))
 		return
@@ -197,7 +197,7 @@ func (s *show) shrunk(p Shrink) {
 }
 
 // replay shows that the failure file reproduces the run.
-func (s *show) replay(ctx context.Context, mutated player, out files) error {
+func (s *demoRun) replay(ctx context.Context, mutated player, out files) error {
 	s.screen.step(5, "Replay", "the failure file, in a new process")
 	run, err := mutated.run(ctx, Request{Replay: out.failure})
 	if err != nil {
@@ -210,12 +210,12 @@ func (s *show) replay(ctx context.Context, mutated player, out files) error {
 	return nil
 }
 
-// control shows that the mutant is the cause of the failure.
-func (s *show) control(ctx context.Context, f Fault, out files) error {
+// runControl shows that the mutant is the cause of the failure.
+func (s *demoRun) runControl(ctx context.Context, f Fault, out files) error {
 	s.screen.step(6, "Check the real code", "without the bug")
-	if s.untouched.path == "" {
-		err := s.screen.while("building the simulation without the bug", func() (err error) {
-			s.untouched, err = s.build(ctx, "", s.scratch, "untouched", f.buildFlags()...)
+	if s.unmutated.path == "" {
+		err := s.screen.showProgressWhile("building the simulation without the bug", func() (err error) {
+			s.unmutated, err = s.build(ctx, "", s.scratch, "untouched", f.buildFlags()...)
 			return err
 		})
 		if err != nil {
@@ -223,7 +223,7 @@ func (s *show) control(ctx context.Context, f Fault, out files) error {
 		}
 	}
 	for _, request := range []Request{{Rerun: out.failure}, {Replay: out.failure}} {
-		run, err := s.untouched.run(ctx, request)
+		run, err := s.unmutated.run(ctx, request)
 		if err != nil {
 			return err
 		}

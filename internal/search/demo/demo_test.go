@@ -58,7 +58,7 @@ func TestEachFaultShowsItsChangesIn80Columns(t *testing.T) {
 	require.NoError(t, err)
 	for _, f := range Faults() {
 		var out strings.Builder
-		s := show{Clone: clone, screen: &Screen{Out: &out}}
+		s := demoRun{Clone: clone, screen: &Screen{Out: &out}}
 		m, err := s.mutant(f)
 		require.NoError(t, err)
 		_, err = s.reintroduce(f, m, files{folder: t.TempDir()})
@@ -108,7 +108,7 @@ func TestStepsWithTheWrongResultFail(t *testing.T) {
 	clone, err := Open(".")
 	require.NoError(t, err)
 	ctx, folder := t.Context(), t.TempDir()
-	s := show{Clone: clone, screen: &Screen{Out: io.Discard}, scratch: folder}
+	s := demoRun{Clone: clone, screen: &Screen{Out: io.Discard}, scratch: folder}
 	out := files{folder, filepath.Join(folder, "failure.json"), filepath.Join(folder, "failure.html")}
 	// A player is a binary that runs the demo's simulations.
 	players, err := s.buildShared(ctx, Faults(), folder)
@@ -118,8 +118,8 @@ func TestStepsWithTheWrongResultFail(t *testing.T) {
 	require.NoError(t, s.search(ctx, mutated, fault, out, ""))
 
 	require.ErrorIs(t, s.replay(ctx, player{path: mutated.path}, out), ErrUnexpected, "without the mutant")
-	s.untouched = mutated
-	require.ErrorIs(t, s.control(ctx, Faults()[0], out), ErrUnexpected, "real code that has the bug")
+	s.unmutated = mutated
+	require.ErrorIs(t, s.runControl(ctx, Faults()[0], out), ErrUnexpected, "real code that has the bug")
 	fault.Mutants[0].Invariant = "liveness"
 	require.ErrorIs(t, s.search(ctx, mutated, fault, out, ""), ErrUnexpected, "another invariant")
 }

@@ -131,8 +131,8 @@ func (s *Screen) clearProgress() {
 	}
 }
 
-// while shows a text and the elapsed time until work returns. work must not use the screen.
-func (s *Screen) while(text string, work func() error) error {
+// showProgressWhile shows a text and the elapsed time until work returns. work must not use the screen.
+func (s *Screen) showProgressWhile(text string, work func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- work() }()
 	ticker := time.NewTicker(time.Second)

@@ -15,7 +15,7 @@ var testName = regexp.MustCompile(`^Test($|\P{Ll})`)
 // package whose binary cannot list its tests.
 func (p Package) DeclaredTests() (names []string) {
 	for _, name := range p.testFiles {
-		path := p.Compiled(filepath.Join(p.Folder, name))
+		path := p.CompiledFile(filepath.Join(p.Folder, name))
 		file, _ := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 		if file == nil {
 			continue

@@ -11,9 +11,9 @@ import (
 // DefaultFailures is the folder of a package's failure files, unless Package.Failures names another.
 const DefaultFailures = "testdata/failures"
 
-// CheckFailures returns an error unless a path can be Package.Failures. The go command must ignore the folder, because
-// the failures of generated programs are also written as tests.
-func CheckFailures(folder string) error {
+// CheckFailureFolder returns an error unless a path can be Package.Failures. The go command must ignore the folder,
+// because the failures of generated programs are also written as tests.
+func CheckFailureFolder(folder string) error {
 	isIgnored := func(name string) bool {
 		return name == "testdata" || name != "." && strings.IndexAny(name, "._") == 0
 	}

@@ -49,15 +49,15 @@ func (p Package) Site(stack []overlay.Frame) (operation string, at overlay.Frame
 // in that text.
 func (p Package) PlainLine(at overlay.Frame) (file string, line int) {
 	if portable.On { // On macOS and Windows, plain runs use the overlay, too; see PlainFiles.
-		return cmp.Or(p.patched[filepath.FromSlash(at.File)], p.Compiled(at.File)), at.Line
+		return cmp.Or(p.patched[filepath.FromSlash(at.File)], p.CompiledFile(at.File)), at.Line
 	}
-	return p.Compiled(at.File), p.unpatchedLine(Source{}, at)
+	return p.CompiledFile(at.File), p.unpatchedLine(Source{}, at)
 }
 
 // unpatchedLine returns the number that a line has without the overlay.
 func (p Package) unpatchedLine(source Source, at overlay.Frame) int {
 	if patched := p.patched[filepath.FromSlash(at.File)]; patched != "" {
-		return originalLine(source.lines(patched), source.lines(p.Compiled(at.File)), at.Line)
+		return originalLine(source.lines(patched), source.lines(p.CompiledFile(at.File)), at.Line)
 	}
 	return at.Line
 }

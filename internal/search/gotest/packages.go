@@ -84,7 +84,7 @@ func Packages(
 		return nil, err
 	}
 	library := Package{Library: filepath.Join(o.Toolchain.Root, "src")}
-	maps.DeleteFunc(patched, func(file, _ string) bool { return !library.Standard(file) })
+	maps.DeleteFunc(patched, func(file, _ string) bool { return !library.IsStandardFile(file) })
 	mainModules := sync.OnceValue(func() []string { return Modules(ctx, o, folder) })
 	var found []Package
 	for _, listed := range all {
@@ -153,7 +153,7 @@ func (p Package) PlainFiles(o overlay.Overlay) (map[string]string, error) {
 		if files, err = gotool.ReadOverlay(o.File, p.Folder); err != nil {
 			return nil, err
 		}
-		maps.DeleteFunc(files, func(file, _ string) bool { return !p.Standard(file) })
+		maps.DeleteFunc(files, func(file, _ string) bool { return !p.IsStandardFile(file) })
 	}
 	maps.Copy(files, p.Replaced)
 	return files, nil

@@ -92,8 +92,8 @@ func Skips(pattern, test string) bool {
 // PatternOf returns the value of -test.run for exactly one top-level test. In a name such as "TestX/a.*", the part
 // after the slash is already the user's pattern for subtests. For a name from GroupOf, the result selects every member.
 func PatternOf(test string) string {
-	if members := Neighbors(test); members != nil {
-		return Exactly(members...)
+	if members := GroupMembers(test); members != nil {
+		return ExactPattern(members...)
 	}
 	top, below, ok := strings.Cut(test, "/")
 	if !ok {
@@ -115,16 +115,16 @@ func GroupOf(members ...string) string {
 	return strings.Join(members, shm.NeighborSeparator)
 }
 
-// Neighbors returns the members of a name that GroupOf has made, and nil for the name of a test.
-func Neighbors(name string) []string {
+// GroupMembers returns the members of a name that GroupOf has made, and nil for the name of a test.
+func GroupMembers(name string) []string {
 	if strings.Contains(name, "/") || !strings.Contains(name, shm.NeighborSeparator) {
 		return nil
 	}
 	return strings.Split(strings.TrimSuffix(name, shm.NeighborSeparator), shm.NeighborSeparator)
 }
 
-// Exactly returns the pattern for one level of tests that matches only some names.
-func Exactly(names ...string) string {
+// ExactPattern returns the pattern for one level of tests that matches only some names.
+func ExactPattern(names ...string) string {
 	quoted := make([]string, len(names))
 	for i, name := range names {
 		quoted[i] = regexp.QuoteMeta(name)
@@ -141,7 +141,7 @@ func NameOf(test string) string {
 	levels := strings.Split(test, "/")
 	unquote := strings.NewReplacer(`\\`, `\`, `\`, "")
 	for i, level := range levels {
-		if name := unquote.Replace(strings.TrimSuffix(strings.TrimPrefix(level, "^"), "$")); Exactly(name) == level {
+		if name := unquote.Replace(strings.TrimSuffix(strings.TrimPrefix(level, "^"), "$")); ExactPattern(name) == level {
 			levels[i] = name
 		}
 	}

@@ -50,7 +50,7 @@ func TestANameOfTwoTestPackagesIsSelectedOnce(t *testing.T) {
 // Exactly turns a subtest's name into a pattern that matches only that name, and NameOf converts it back.
 func TestNameOfUndoesExactly(t *testing.T) {
 	for _, name := range []string{"a", "", `a(b|c)\.[$`, "^a#01"} {
-		test := "TestX/" + Exactly(name)
+		test := "TestX/" + ExactPattern(name)
 		require.Equal(t, "TestX/"+name, NameOf(test))
 		require.Equal(t, []string{test}, Select(PatternOf(test), []string{"TestX", "TestXY"}))
 	}

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// atomics patches the source of the atomic types, so that each of their methods is a scheduling point. These methods
-// are short and many, so they are found by the text of their first line, and not listed in a patch.
-func atomics(text []byte) ([]byte, error) {
+// patchAtomics patches the source of the atomic types, so that each of their methods is a scheduling point. These
+// methods are short and many, so they are found by the text of their first line, and not listed in a patch.
+func patchAtomics(text []byte) ([]byte, error) {
 	const file, methods = "sync/atomic/type.go", 43
 	lines, found := strings.SplitAfter(string(text), "\n"), 0
 	for i, line := range lines {
@@ -29,8 +29,8 @@ func atomics(text []byte) ([]byte, error) {
 	return []byte(strings.Join(lines, "")), nil
 }
 
-// innerAtomics gives sync.Map the atomic types of _std/core/internal/sync, whose operations are not points.
-func innerAtomics(text []byte) ([]byte, error) {
+// patchSyncMap gives sync.Map the atomic types of _std/core/internal/sync, whose operations are not points.
+func patchSyncMap(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, []byte("atomic."), []byte("seeded")), nil
 }
 

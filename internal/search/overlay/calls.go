@@ -82,7 +82,7 @@ func (o Overlay) ForPackages(ctx context.Context, folder, scratch string, args .
 	if err != nil {
 		return o, err
 	}
-	if err := checkLibrary(packages); err != nil {
+	if err := checkLibraryVersion(packages); err != nil {
 		return o, err
 	}
 	var files []string

@@ -22,8 +22,9 @@ const lastReleaseFile = "nemesis_aim.go"
 var errOldLibrary = errors.New("this module requires a windtunnel library from before the release cd3ad208: " +
 	"upgrade it with `go get " + ownModule + "@latest`, or update the folder that replaces it")
 
-// checkLibrary returns errOldLibrary if a build links windtunnel's simulation packages from before the last release.
-func checkLibrary(packages []listedPackage) error {
+// checkLibraryVersion returns errOldLibrary if a build links windtunnel's simulation packages from before the last
+// release.
+func checkLibraryVersion(packages []listedPackage) error {
 	for _, p := range packages {
 		if p.isOldLibrary() {
 			return errOldLibrary

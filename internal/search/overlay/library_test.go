@@ -29,7 +29,7 @@ func TestALibraryFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 		var p listedPackage
 		listed := fmt.Sprintf(`{"ImportPath": "%s/%s", "Module": {"Path": %[1]q, %[3]s}}`, ownModule, c.path, c.module)
 		require.NoError(t, json.Unmarshal([]byte(listed), &p))
-		require.Equal(t, c.want, checkLibrary([]listedPackage{{ImportPath: "fmt"}, p}), listed)
+		require.Equal(t, c.want, checkLibraryVersion([]listedPackage{{ImportPath: "fmt"}, p}), listed)
 	}
 }
 
@@ -37,7 +37,7 @@ func TestALibraryFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 func TestAFolderFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 	require.FileExists(t, "../../../sim/"+lastReleaseFile)
 	folder := []listedPackage{{ImportPath: ownModule + "/sim", GoFiles: []string{"world.go"}}}
-	require.Equal(t, errOldLibrary, checkLibrary(folder))
+	require.Equal(t, errOldLibrary, checkLibraryVersion(folder))
 	folder[0].GoFiles = append(folder[0].GoFiles, lastReleaseFile)
-	require.NoError(t, checkLibrary(folder))
+	require.NoError(t, checkLibraryVersion(folder))
 }

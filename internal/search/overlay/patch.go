@@ -128,9 +128,9 @@ func (e edit) apply(text []byte) ([]byte, error) {
 	return bytes.ReplaceAll(text, old, changed)[1:], nil
 }
 
-// partsOf returns the folders of _std and of patches that form the overlay for a system, in the order in which they
-// apply. It returns nil if there is none.
-func partsOf(goos string, isPortable bool) []string {
+// overlayFolders returns the folders of _std and of patches that form the overlay for a system, in the order in which
+// they apply. It returns nil if there is none.
+func overlayFolders(goos string, isPortable bool) []string {
 	switch {
 	case goos == "linux" && !isPortable:
 		return []string{"core", "full", "unix", "linux"}
@@ -142,7 +142,7 @@ func partsOf(goos string, isPortable bool) []string {
 	return nil
 }
 
-// editsOf returns the edits that some parts of the overlay (see partsOf) have for a release of Go.
+// editsOf returns the edits that some parts of the overlay (see overlayFolders) have for a release of Go.
 func editsOf(parts []string, release int) (all []edit, _ error) {
 	for _, part := range parts {
 		names, _ := fs.Glob(embedded, "patches/"+part+"/*.patch") // The pattern is valid.
@@ -184,10 +184,10 @@ func patched(library fs.FS, release int, parts []string) (map[string][]byte, err
 			return nil, err
 		}
 	}
-	if err := change("sync/atomic/type.go", atomics); err != nil {
+	if err := change("sync/atomic/type.go", patchAtomics); err != nil {
 		return nil, err
 	}
-	if err := change("internal/sync/hashtriemap.go", innerAtomics); err != nil {
+	if err := change("internal/sync/hashtriemap.go", patchSyncMap); err != nil {
 		return nil, err
 	}
 	functions, err := atomicFunctions(library)

@@ -93,7 +93,7 @@ func TestPatchesFitTheToolchain(t *testing.T) {
 }
 
 func TestUnsupportedToolchainsAreRefusedWithTheReason(t *testing.T) {
-	_, err := patched(fstest.MapFS{}, 26, partsOf("linux", false))
+	_, err := patched(fstest.MapFS{}, 26, overlayFolders("linux", false))
 	require.ErrorContains(t, err, "open ")
 	root := t.TempDir()
 	_, err = Prepare(Toolchain{Root: root, Version: "go1.26.99", OS: "linux", Arch: "amd64"}, t.TempDir())

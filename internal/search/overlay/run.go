@@ -284,7 +284,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if err := r.checkSockets(); err != nil {
 		return Result{}, err
 	}
-	if result, err := r.serve(ctx); err == nil || r.Sharing.ReportsStop && !errors.Is(err, runserver.ErrNoServer) {
+	if result, err := r.runOnServer(ctx); err == nil || r.Sharing.ReportsStop && !errors.Is(err, runserver.ErrNoServer) {
 		return result, err
 	}
 	memory, release, err := newMemory()
@@ -295,7 +295,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if err := r.share(memory); err != nil { // writes the schedule to the shared memory
 		return Result{}, err
 	}
-	folder := cmp.Or(r.View.Temporary, group.RunName())
+	folder := cmp.Or(r.View.Temporary, group.NewTempPath())
 	var meter group.Meter
 	limited, cancel := r.limit(ctx, &meter)
 	defer cancel()
@@ -338,7 +338,7 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if needs, ok := result.Records.First(records.NeedsLinux); ok {
 		return result, portable.NeedsLinux(needs.Text)
 	}
-	return result, errors.Join(readErr, r.observe(memory, command.ProcessState))
+	return result, errors.Join(readErr, r.notifyPool(memory, command.ProcessState))
 }
 
 // command returns the process of the run, with its shared memory and its temporary folder.

@@ -78,9 +78,9 @@ func (r Run) obstacle() string {
 	return r.Sharing.Obstacle
 }
 
-// serve executes the run on a run server. After an error, the caller must use a new process instead. serve refuses a
-// run that records the details for a report (Run.Describe), so that no report depends on a run server.
-func (r Run) serve(ctx context.Context) (result Result, _ error) {
+// runOnServer executes the run on a run server. After an error, the caller must use a new process instead. serve
+// refuses a run that records the details for a report (Run.Describe), so that no report depends on a run server.
+func (r Run) runOnServer(ctx context.Context) (result Result, _ error) {
 	if r.Sharing.Pool == nil || r.Sharing.NewProcess || r.obstacle() != "" ||
 		r.Describe || r.Operations || r.Prepare != nil || r.Started != nil || r.View.Temporary != "" {
 		return result, runserver.ErrNoServer
@@ -113,8 +113,8 @@ func (r Run) serve(ctx context.Context) (result Result, _ error) {
 	return result, err
 }
 
-// observe notifies the pool of run servers that a run in a new process has ended.
-func (r Run) observe(memory *os.File, process *os.ProcessState) error {
+// notifyPool notifies the pool of run servers that a run in a new process has ended.
+func (r Run) notifyPool(memory *os.File, process *os.ProcessState) error {
 	pool, test := r.Sharing.Pool, runserver.Test{Binary: r.Binary, Pattern: r.Test}
 	if pool == nil || process == nil {
 		return nil

@@ -14,9 +14,9 @@ type Strategy struct {
 // frequencies are the candidates for Strategy.Every: average numbers of points per delay.
 var frequencies = [...]uint64{3, 8, 30, 100, 300, 1000}
 
-// maxLowered is the largest expected number of delays that lower a goroutine's rank, in a run that follows the PCT
+// maxRankDrops is the largest expected number of delays that lower a goroutine's rank, in a run that follows the PCT
 // (probabilistic concurrency testing) strategy of package choice.
-const maxLowered = 4
+const maxRankDrops = 4
 
 // StrategyOf returns the strategy for the run of a seed in a search. points is the number of points in a run without
 // delays. No strategy finds every kind of bug quickly, so the seed picks one. The shares of the seeds are:
@@ -30,7 +30,7 @@ func StrategyOf(seed, points uint64) Strategy {
 		return Strategy{Early: 2}
 	case 1:
 		s := Strategy{Ranked: 1}
-		if lowered := pick % (maxLowered + 1); lowered > 0 {
+		if lowered := pick % (maxRankDrops + 1); lowered > 0 {
 			s.Every = max(points/lowered, frequencies[0])
 		}
 		return s

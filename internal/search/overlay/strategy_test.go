@@ -26,7 +26,7 @@ func TestStrategiesFitTheLengthOfATest(t *testing.T) {
 				early++
 			case s.Ranked == 1:
 				ranked++
-				require.True(t, s.Every == 0 || s.Every >= points/maxLowered, "%+v", s)
+				require.True(t, s.Every == 0 || s.Every >= points/maxRankDrops, "%+v", s)
 			default:
 				uniform++
 				require.NotZero(t, s.Ranked)

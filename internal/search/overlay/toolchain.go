@@ -60,7 +60,7 @@ const oldestRelease = 25
 // checkSupported returns an error for a platform that the patches are not made for, or a release that is too old.
 func (t Toolchain) checkSupported() error {
 	// portable.On is set in a build whose search lacks the features that need Linux.
-	if partsOf(t.OS, portable.On) == nil || t.Arch != "amd64" && t.Arch != "arm64" {
+	if overlayFolders(t.OS, portable.On) == nil || t.Arch != "amd64" && t.Arch != "arm64" {
 		return fmt.Errorf("%s/%s is not supported, only Linux, macOS and Windows on amd64 and arm64", t.OS, t.Arch)
 	}
 	if release(t.Version) < oldestRelease {
@@ -107,7 +107,7 @@ func Prepare(t Toolchain, cache string) (Overlay, error) {
 		return Overlay{}, err
 	}
 	library := filepath.Join(t.Root, "src")
-	files, err := patched(os.DirFS(library), release(t.Version), partsOf(t.OS, portable.On))
+	files, err := patched(os.DirFS(library), release(t.Version), overlayFolders(t.OS, portable.On))
 	if err != nil {
 		return Overlay{}, fmt.Errorf("%s is not supported: %w; %s", t.Version, err, gotool.Remedy(t.Version))
 	}

@@ -36,7 +36,7 @@ func TestOverlayPassesVet(t *testing.T) {
 	for _, platform := range []string{"linux/amd64", "linux/arm64", "darwin/arm64", "windows/amd64"} {
 		t.Run(platform, func(t *testing.T) {
 			goos, arch, _ := strings.Cut(platform, "/")
-			files, err := patched(os.DirFS(library), release(toolchain.Version), partsOf(goos, false))
+			files, err := patched(os.DirFS(library), release(toolchain.Version), overlayFolders(goos, false))
 			require.NoError(t, err)
 			replaced := map[string][]byte{}
 			var changed []string

@@ -28,7 +28,7 @@ func (c runCounter) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 	case control.JudgeOrder:
 		g.runs.running = false
 		// A random run that is reported to the search engine is counted there.
-		if c.cluster.how != journey.RandomGroups || !g.noteScreened(r.Judgement) {
+		if c.cluster.ordering != journey.RandomGroups || !g.noteRandomRun(r.Judgement) {
 			g.runs.add(r.Judgement)
 		}
 	case control.Clear: // The driver starts again if a run changes a large table that it has not read.
@@ -69,7 +69,7 @@ func (r *groupRuns) add(j control.Judgement) {
 // abandon ends the current run, if there is one, without a judgement.
 func (r *groupRuns) abandon(reason account.Reason) {
 	if r.running {
-		r.account = r.account.Plus(account.OfAside(reason, 1))
+		r.account = r.account.Plus(account.OfSetAside(reason, 1))
 	}
 	r.running = false
 }
@@ -102,9 +102,9 @@ func (r *groupRuns) discard() {
 	r.account.Passed = 0
 }
 
-// final returns the account at the end of the search. Failing runs that no control run has decided count as failed if
-// the group has a finding. Otherwise they are set aside as unconfirmed.
-func (r groupRuns) final(hasFinding bool) account.Account {
+// finalAccount returns the account at the end of the search. Failing runs that no control run has decided count as
+// failed if the group has a finding. Otherwise they are set aside as unconfirmed.
+func (r groupRuns) finalAccount(hasFinding bool) account.Account {
 	r.abandon(account.NoResult)
 	if hasFinding {
 		r.account.Failed += len(r.failing)
@@ -127,12 +127,12 @@ func (s *suite) accounts(tests []search.Searchable) []account.Account {
 	}
 	for _, g := range s.searches {
 		if i, ok := indexes[g.test.Name]; ok {
-			all[i] = g.runs.final(tests[i].Account.Failed > 0)
+			all[i] = g.runs.finalAccount(tests[i].Account.Failed > 0)
 		}
 	}
-	all[0] = all[0].Plus(s.probes)
+	all[0] = all[0].Plus(s.unpassedProbes)
 	// s.underived has a gap for each group that could not be derived from the journey.
-	for _, gap := range slices.Concat(s.underived, s.comparisonGaps()) {
+	for _, gap := range slices.Concat(s.underivedGroups, s.comparisonGaps()) {
 		all[indexes[gap.Group]].AddGap(gap.What, gap.Remedy)
 	}
 	return all

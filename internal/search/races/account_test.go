@@ -143,7 +143,7 @@ func TestAnUnrepeatableRandomFailureIsReportedAsInconclusive(t *testing.T) {
 	g := searchOf("a,a")
 	g.confirmed["known"] = explore.Found{}
 	c := clusterOf(g)
-	c.tap, c.how = &screener{reusedCluster: c}, journey.RandomGroups
+	c.tap, c.ordering = &screener{reusedCluster: c}, journey.RandomGroups
 	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Key: "new"}} {
 		c.ask(control.BeginOrder, control.Judgement{})
 		c.ask(control.JudgeOrder, j)
@@ -152,14 +152,14 @@ func TestAnUnrepeatableRandomFailureIsReportedAsInconclusive(t *testing.T) {
 	c.finish(run.Result{}, nil, false)
 	// final returns the group's account; its argument says whether the group has a finding. Doubts describes the runs
 	// that may have been failures.
-	require.Equal(t, "1 run failed and could not be repeated", g.runs.final(false).Doubts())
-	require.Equal(t, account.Account{Started: 1, Failed: 1}, g.runs.final(true))
+	require.Equal(t, "1 run failed and could not be repeated", g.runs.finalAccount(false).Doubts())
+	require.Equal(t, account.Account{Started: 1, Failed: 1}, g.runs.finalAccount(true))
 }
 
 func TestACrashBetweenTwoRunsIsCounted(t *testing.T) {
 	g := searchOf("a,a")
 	runEnds()["crash"].end(clusterOf(g))
-	require.Equal(t, account.OfAside(account.Unconfirmed, 1), g.runs.final(false))
+	require.Equal(t, account.OfSetAside(account.Unconfirmed, 1), g.runs.finalAccount(false))
 }
 
 func TestAFakeHostWithoutComparedCallsIsReportedAsNotChecked(t *testing.T) {
@@ -194,7 +194,7 @@ func TestAProbeThatEndsEarlyIsSetAsideAndNamed(t *testing.T) {
 		"no login":  accountOfProbe("bid", skipped, nil),
 		"no memory": accountOfProbe("bid", run.Result{}, errors.New("no memory")),
 	} {
-		a := (&suite{probes: probes}).accounts(make([]search.Searchable, 1))[0]
+		a := (&suite{unpassedProbes: probes}).accounts(make([]search.Searchable, 1))[0]
 		require.Equal(t, 1, a.Count(account.BadVariant))
 		require.True(t, a.IsVacuous())
 		require.Contains(t, a.NotReached[0].What, cause)

@@ -25,21 +25,21 @@ const (
 // groupSearch is the search for the orders of one group.
 type groupSearch struct {
 	*orders.Search
-	group     journey.Group
-	test      run.Test
-	isolation isolation
-	confirmed map[string]explore.Found // the group's findings, by key
-	problem   string                   // why the group's cluster has ended early
-	runs      groupRuns
-	earlier   []orders.Suspect // the orders with unconfirmed findings from before the group was isolated
+	group           journey.Group
+	test            run.Test
+	isolation       isolation
+	confirmed       map[string]explore.Found // the group's findings, by key
+	problem         string                   // why the group's cluster has ended early
+	runs            groupRuns
+	earlierSuspects []orders.Suspect // the orders with unconfirmed findings from before the group was isolated
 	// locksSession says that the group's requests run one after the other only because they share a session.
 	locksSession bool
 
 	// The following fields are about the group's random runs in a shared cluster.
-	passed    int
-	repeated  []explore.Found // one entry for each run that has repeated a confirmed finding
-	suspected bool            // whether such a run has had a finding that is not confirmed
-	doubt     string          // why a random run in a shared cluster could not be judged
+	passed         int
+	repeated       []explore.Found // one entry for each run that has repeated a confirmed finding
+	suspected      bool            // whether such a run has had a finding that is not confirmed
+	sharedUnjudged string          // why a random run in a shared cluster could not be judged
 }
 
 func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *groupSearch {
@@ -66,18 +66,18 @@ func (g *groupSearch) isolate(position int) {
 		g.isolation = alone
 	}
 	g.runs.discard()
-	g.earlier = append(g.earlier, g.Suspects...)
+	g.earlierSuspects = append(g.earlierSuspects, g.Suspects...)
 	g.Search, g.problem = &orders.Search{Requests: g.Requests, Limit: g.Limit, FillsCache: g.FillsCache}, ""
 }
 
-// claim returns why the report must not say that all orders of the group were run. It is empty only if no order is
-// left, and every run has a known outcome. A failing random run is reported separately, as search.Orders.Suspected.
-func (g *groupSearch) claim() orders.Bound {
+// whyIncomplete returns why the report must not say that all orders of the group were run. It is empty only if no order
+// is left, and every run has a known outcome. A failing random run is reported separately, as search.Orders.Suspected.
+func (g *groupSearch) whyIncomplete() orders.Bound {
 	// Doubts describes the runs that may be failures. Bound says why some orders may not have been run.
-	if a := g.runs.final(g.suspected || len(g.confirmed) > 0); a.Doubts() != "" {
-		return cmp.Or(g.Bound(), orders.Irregular)
+	if a := g.runs.finalAccount(g.suspected || len(g.confirmed) > 0); a.Doubts() != "" {
+		return cmp.Or(g.WhyIncomplete(), orders.NotRepeatable)
 	}
-	return g.Bound()
+	return g.WhyIncomplete()
 }
 
 // maxBatch bounds the groups of a batch, so that a step's unpromising groups do not delay another step's best groups.
@@ -113,8 +113,8 @@ func batches(searches []*groupSearch, isWanted func(*groupSearch) bool) (all []b
 	return all
 }
 
-// sharers returns the longest prefix of the batch whose groups may run in one cluster.
-func (b batch) sharers() batch {
+// clusterMembers returns the longest prefix of the batch whose groups may run in one cluster.
+func (b batch) clusterMembers() batch {
 	n := 1
 	for b[0].isolation != alone && n < len(b) && b[n].isolation == shared {
 		n++

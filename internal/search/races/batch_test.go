@@ -23,7 +23,9 @@ func searchOf(name string, needs ...string) *groupSearch {
 // position in that cluster: a later group then runs first, and the first group runs alone.
 func TestAGroupAffectedByClusterReuseGetsMoreIsolationEachTime(t *testing.T) {
 	ac, bb, ab, aa := searchOf("a,c", "b"), searchOf("b,b"), searchOf("a,b"), searchOf("a,a")
-	first := func() batch { return batches([]*groupSearch{ac, bb, ab, aa}, (*groupSearch).HasMore)[0].sharers() }
+	first := func() batch {
+		return batches([]*groupSearch{ac, bb, ab, aa}, (*groupSearch).HasMore)[0].clusterMembers()
+	}
 	require.Equal(t, batch{ab, aa, ac}, first())
 	ac.isolate(2)
 	require.Equal(t, batch{ac, ab, aa}, first())
@@ -36,23 +38,23 @@ func TestAGroupAffectedByClusterReuseGetsMoreIsolationEachTime(t *testing.T) {
 func TestOnlyNewClustersShowThatAColumnIsRandom(t *testing.T) {
 	e, first, second := &enumerator{suite: &suite{}}, searchOf("a,a"), searchOf("a,b")
 	second.Random = []string{"visits.port"} // the columns that have seemed random
-	require.False(t, e.trusts(second))
+	require.False(t, e.hasValidResults(second))
 	first.isolation, first.Random = alone, second.Random
-	require.True(t, e.trusts(first))
-	require.True(t, e.trusts(second))
+	require.True(t, e.hasValidResults(first))
+	require.True(t, e.hasValidResults(second))
 }
 
-// noteScreened records the judgement of a run with random delays. A group gets only a part of its 50 such runs, unless
+// noteRandomRun records the judgement of a run with random delays. A group gets only a part of its 50 such runs, unless
 // one of them has an unknown failure.
 func TestANewFindingInASharedClusterTriggersAllRandomRuns(t *testing.T) {
 	g := searchOf("a,a")
 	require.Zero(t, g.runsLeft(50), "its requests share no data")
 	g.SharesData, g.confirmed["known"] = true, explore.Found{}
 	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Unchecked: true}} {
-		g.noteScreened(j)
+		g.noteRandomRun(j)
 	}
 	require.Equal(t, 3, g.runsLeft(50), "a run that has checked nothing does not count")
-	g.noteScreened(control.Judgement{Key: "new"})
+	g.noteRandomRun(control.Judgement{Key: "new"})
 	require.Equal(t, 50, g.runsLeft(50))
 	// Suspected says that a random run has not passed.
 	require.True(t, (&enumerator{}).ordersOf(g).Suspected)
@@ -61,9 +63,9 @@ func TestANewFindingInASharedClusterTriggersAllRandomRuns(t *testing.T) {
 func TestAGroupIsNotFullySearchedIfARandomRunMayHaveTimedOut(t *testing.T) {
 	g := newGroupSearch(journey.Group{Steps: []string{"a", "a"}}, run.Test{Name: "a,a"}, journey.Settings{})
 	s := &suite{searches: []*groupSearch{g}}
-	g.noteScreened(control.Judgement{Equal: true})
+	g.noteRandomRun(control.Judgement{Equal: true})
 	require.Empty(t, s.whyUnjudged("a,a"))
-	g.noteScreened(control.Judgement{Equal: true, Unchecked: true, Unjudged: "it may be a timeout"})
+	g.noteRandomRun(control.Judgement{Equal: true, Unchecked: true, Unjudged: "it may be a timeout"})
 	require.Equal(t, "it may be a timeout", s.whyUnjudged("a,a"))
 	require.Equal(t, 1, g.passed)
 }

@@ -59,7 +59,7 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 		return err
 	}
 	b.Began = time.Now()
-	var all roll
+	var all groupList
 	var steps, writers int
 	for _, j := range s.spec.Journeys {
 		effects, err := s.observe(ctx, b, j)
@@ -75,13 +75,13 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 		steps, writers = steps+len(j.Steps), writers+s.plan(ctx, b, j, effects, &all)
 	}
 	groups := all.groups()
-	if s.oneAtATime != "" && !slices.ContainsFunc(groups, journey.Group.HasTwoBrowsers) {
-		advice := s.moreWorkers()
-		if !s.servesOthers {
+	if s.serializedStep != "" && !slices.ContainsFunc(groups, journey.Group.HasTwoBrowsers) {
+		advice := s.adviceOnWorkers()
+		if !s.servesConcurrently {
 			advice = "it may have one worker, one connection or a lock: " + advice
 		}
 		fmt.Fprintf(b.Config().Out, "warning: the service handles the requests of %q one at a time, so they cannot "+
-			"race here; %s\n", s.oneAtATime, advice)
+			"race here; %s\n", s.serializedStep, advice)
 	}
 	fmt.Fprintf(b.Config().Out, "%s, %d of them write; %s\n", textfmt.Plural(steps, "request"), writers,
 		textfmt.Plural(len(groups)+len(all.unsent), "group"))
@@ -115,14 +115,14 @@ func (s *suite) whyUnusable(j journey.Journey, failed error) error {
 	return NoDatabaseError{fmt.Errorf("%w\nbesides, %s", failed, problem)}
 }
 
-// moreWorkers returns the remedy for a service that handles one request at a time.
-func (s *suite) moreWorkers() string {
+// adviceOnWorkers returns the remedy for a service that handles one request at a time.
+func (s *suite) adviceOnWorkers() string {
 	settings := s.spec.Settings
 	hasWorkers := slices.ContainsFunc(s.spec.Env, func(v string) bool {
 		return strings.HasPrefix(v, "PHP_CLI_SERVER_WORKERS=")
 	})
 	const isLocked = "it serves other requests at the same time, so these wait for a lock, such as that of a session"
-	servesOthers := s.servesOthers ||
+	servesOthers := s.servesConcurrently ||
 		slices.ContainsFunc(s.searches, func(g *groupSearch) bool { return g.Distinct() > 1 })
 	switch {
 	case servesOthers && (s.spec.HasSQLite() || settings.Instances > 1):
@@ -214,7 +214,7 @@ func (s *suite) buildService(ctx context.Context, b *search.Build) (err error) {
 	if err := s.writeSpecs(b.Folder); err != nil {
 		return err
 	}
-	stop := b.SayBuilding()
+	stop := b.PrintBuildProgress()
 	defer stop()
 	return workspace.BuildDriver(ctx, library, b.Programs.Cache, b.Packages[0].Binary)
 }
@@ -306,7 +306,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 		if err := json.Unmarshal([]byte(entry.Text), &mark); err != nil {
 			return nil, err
 		}
-		marks, s.unseen = append(marks, mark), s.unseen || mark.Unseen
+		marks, s.hasUnseenWrites = append(marks, mark), s.hasUnseenWrites || mark.Unseen
 	}
 	statements, until := serviceStatements(r.Guests)
 	// again has the number of reads of each step that the driver has repeated.
@@ -329,7 +329,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	s.noteOverlap(r)
 	// late has the statements that write only ignored tables after the responses. They count as background work.
 	late := j.IgnoredWork(marks, statements, s.spec.Settings.Ignore)
-	s.idle = slices.Concat(s.idle, journey.Idle(marks, statements), late)
+	s.idleStatements = slices.Concat(s.idleStatements, journey.Idle(marks, statements), late)
 	s.skipsLocked = s.skipsLocked || slices.ContainsFunc(statements, skipsLocked)
 	effects := journey.Effects(marks, statements, late...)
 	for i, reads := range again {
@@ -338,7 +338,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	for i, step := range j.Steps {
 		s.observed[step.ID] = observation{baseline, effects[i].Statements, effects[i].Cached}
 	}
-	s.underived = append(s.underived, uncomparedWrites(j, effects, r.Guests, s.spec.Settings.Ignore)...)
+	s.underivedGroups = append(s.underivedGroups, uncomparedWrites(j, effects, r.Guests, s.spec.Settings.Ignore)...)
 	return effects, nil
 }
 
@@ -359,9 +359,9 @@ func (s *suite) noteOverlap(r run.Result) {
 	for _, probe := range r.Records.All(records.Resumed) {
 		waiting := waitingConnections(r.Guests, probe.At)
 		if probe.Text == journey.SameSession && waiting == 1 {
-			s.oneAtATime = probe.Name
+			s.serializedStep = probe.Name
 		}
-		s.servesOthers = s.servesOthers || probe.Text == journey.GuestIsServed || waiting > 1
+		s.servesConcurrently = s.servesConcurrently || probe.Text == journey.AnonymousIsServed || waiting > 1
 	}
 }
 

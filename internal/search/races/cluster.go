@@ -24,16 +24,16 @@ const (
 // run.Harness.
 type reusedCluster struct {
 	*enumerator
-	members batch            // the groups of this cluster, in the order in which they run
-	current int              // the index of the latest member (a group of this cluster) that has begun
-	until   time.Time        // the real time after which no further group begins
-	how     journey.Ordering // how the driver, the test that sends the requests, orders them
-	tap     nodes.Tap        // decides what the driver runs
+	members  batch            // the groups of this cluster, in the order in which they run
+	current  int              // the index of the latest member (a group of this cluster) that has begun
+	until    time.Time        // the real time after which no further group begins
+	ordering journey.Ordering // ordering the driver, the test that sends the requests, orders them
+	tap      nodes.Tap        // decides what the driver runs
 }
 
 func (e *enumerator) newCluster(b batch, how journey.Ordering) *reusedCluster {
 	limit := min(time.Until(e.Until), maxClusterTime)
-	return &reusedCluster{enumerator: e, members: b.sharers(), how: how, until: time.Now().Add(limit)}
+	return &reusedCluster{enumerator: e, members: b.clusterMembers(), ordering: how, until: time.Now().Add(limit)}
 }
 
 // run runs the cluster. It returns an error if the cluster has ended early: before the tap has told the driver to stop.
@@ -80,7 +80,7 @@ func (c *reusedCluster) Start(ctx context.Context, _ run.Test, p overlay.Run, o 
 	}
 	// Draw no delay until a timer fires: judging the resulting timeout would need a second run.
 	p.Env, p.Strategy.Deadline = append(p.Env, journey.Variable(groups...)), 0
-	return c.start(ctx, c.members[0].test, p, o, c.how, runCounter{c.tap, c})
+	return c.start(ctx, c.members[0].test, p, o, c.ordering, runCounter{c.tap, c})
 }
 
 // sequence returns the members in the form that package sequencer runs. Each member continues while its results are
@@ -93,8 +93,8 @@ func (c *reusedCluster) sequence() (groups []sequencer.Group) {
 				began = time.Now()
 			}
 			// A member gets at least shortRound runs, even if they take longer than its time in this round.
-			hasTime := time.Now().Before(c.until) && (runs < shortRound || time.Since(began) < c.share)
-			return c.trusts(g) && (runs == 0 || runs < c.most && hasTime)
+			hasTime := time.Now().Before(c.until) && (runs < shortRound || time.Since(began) < c.timePerGroup)
+			return c.hasValidResults(g) && (runs == 0 || runs < c.maxRuns && hasTime)
 		}
 		group := sequencer.Group{Director: g.Search, Requests: g.Requests}
 		if i > 0 {
@@ -107,11 +107,11 @@ func (c *reusedCluster) sequence() (groups []sequencer.Group) {
 	return groups
 }
 
-// begins decides whether the member with the index number runs. age is the virtual time since the service was ready.
-// The current member begins again if the driver has restarted the service.
-func (c *reusedCluster) begins(number int, age time.Duration) bool {
+// mayBeginGroup decides whether the member with the index number runs. age is the virtual time since the service was
+// ready. The current member begins again if the driver has restarted the service.
+func (c *reusedCluster) mayBeginGroup(number int, age time.Duration) bool {
 	if number > c.current && (number == len(c.members) || age > maxClusterAge || time.Now().After(c.until) ||
-		!c.trusts(c.members[c.current])) {
+		!c.hasValidResults(c.members[c.current])) {
 		return false
 	}
 	c.current = number

@@ -39,7 +39,7 @@ func (s *suite) withDerived(
 		d.Candidates = slices.DeleteFunc(d.Candidates, func(g journey.Group) bool { return isLeftOut(g.Name()) })
 		maps.DeleteFunc(d.Gaps, func(name string, _ journey.Gap) bool { return isLeftOut(name) })
 		groups, gaps := d.Resolve(probe(d.Candidates))
-		s.underived = append(s.underived, gaps...)
+		s.underivedGroups = append(s.underivedGroups, gaps...)
 		for _, derived := range groups {
 			at := slices.IndexFunc(plan.Groups, func(g journey.Group) bool {
 				return g.AreCopies() && g.Steps[0] == derived.Steps[0]
@@ -52,7 +52,7 @@ func (s *suite) withDerived(
 
 // plan adds the groups of a journey to all, the list of planned groups, and returns the number of steps that write. It
 // probes the service to learn which groups can be sent, and how.
-func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, effects []journey.Effect, all *roll) int {
+func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, effects []journey.Effect, all *groupList) int {
 	selected := selectorOf(b.Config().Pattern, b.Config().Without)
 	probe := func(candidates []journey.Group) []journey.Probe { return s.probe(ctx, b, candidates) }
 	plan := j.Plan(effects, s.spec.Settings, selected)
@@ -63,8 +63,8 @@ func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, ef
 		return slices.ContainsFunc(probe([]journey.Group{twin}), func(p journey.Probe) bool { return p.Works })
 	}
 	// The service may serialize the requests of one session. If it does, the twins come first.
-	all.add(j, plan, selected, works, s.oneAtATime != "")
-	s.incidental = append(s.incidental, plan.Incidental...) // tables that look like sessions or logs
+	all.add(j, plan, selected, works, s.serializedStep != "")
+	s.incidentalTables = append(s.incidentalTables, plan.Incidental...) // tables that look like sessions or logs
 	return plan.Writers
 }
 
@@ -83,7 +83,7 @@ func (s *suite) probe(ctx context.Context, b *search.Build, candidates []journey
 		fmt.Fprintf(b.Config().Out, "trying whether the service accepts %s\n", candidates[0].Name())
 	}
 	r, err := test.Run(ctx, run.Options{})
-	s.probes = s.probes.Plus(accountOfProbe(candidates[0].Steps[0], r, err))
+	s.unpassedProbes = s.unpassedProbes.Plus(accountOfProbe(candidates[0].Steps[0], r, err))
 	for _, entry := range r.Records.All(records.Mark) {
 		var p journey.Probe
 		if json.Unmarshal([]byte(entry.Text), &p) == nil {
@@ -108,7 +108,7 @@ func accountOfProbe(step string, r run.Result, err error) account.Account {
 	default:
 		return r.Replaced
 	}
-	a := r.Replaced.Plus(account.OfAside(account.BadVariant, 1))
+	a := r.Replaced.Plus(account.OfSetAside(account.BadVariant, 1))
 	if r.Failure != nil {
 		a = r.Replaced.Plus(account.OfFailed(account.Facts{Doubt: account.Unconfirmed}, 1))
 	}

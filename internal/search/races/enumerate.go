@@ -21,7 +21,7 @@ const firstRound, laterRounds, shortRound = 24, 150, 6
 // hasOrders reports whether the orders of a group are enumerated. Otherwise the group has only random runs. Retries
 // reports a group that repeats one step under faults.
 func (s *suite) hasOrders(g journey.Group) bool {
-	return s.spec.Settings.Orders > 0 && !s.unseen && !g.Retries()
+	return s.spec.Settings.Orders > 0 && !s.hasUnseenWrites && !g.Retries()
 }
 
 // IsEnumerated implements search.Suite.
@@ -32,8 +32,8 @@ func (*suite) IsEnumerated(choices explore.Choices) bool { return orders.IsOrder
 type enumerator struct {
 	*suite
 	search.Enumeration
-	most  int           // the most orders that a group gets in this round
-	share time.Duration // the time that each group gets in this round; the round may take half of the remaining time
+	maxRuns      int           // the most orders that a group gets in this round
+	timePerGroup time.Duration // the time that each group gets in this round; the round may take half of the remaining time
 }
 
 // Enumerate implements search.Suite.
@@ -47,12 +47,12 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 			s.searches = append(s.searches, next)
 		}
 	}
-	e := &enumerator{suite: s, Enumeration: config, most: firstRound}
+	e := &enumerator{suite: s, Enumeration: config, maxRuns: firstRound}
 	if len(s.searches) < len(tests) { // Leave time for the groups that have only random runs.
 		e.Until = e.Until.Add(-time.Until(e.Until) / 4)
 	}
 	for e.runBatches(ctx, (*groupSearch).HasMore, e.runOrders) {
-		e.most = laterRounds
+		e.maxRuns = laterRounds
 	}
 	e.noteSessionLocks()
 	// Screening gives the groups whose orders have all run their random runs.
@@ -66,7 +66,7 @@ func (e *enumerator) noteSessionLocks() {
 	for _, g := range e.searches {
 		hasMet := func(twin *groupSearch) bool { return twin.group.IsTwinOf(g.group) && twin.Distinct() > 0 }
 		// Bound is what limits the enumeration. Sequential says that only one request at a time reaches the databases.
-		g.locksSession = g.Bound() == orders.Sequential && slices.ContainsFunc(e.searches, hasMet)
+		g.locksSession = g.WhyIncomplete() == orders.Sequential && slices.ContainsFunc(e.searches, hasMet)
 		if g.locksSession {
 			e.Report(search.Enumerated{Test: g.test, Orders: e.ordersOf(g)})
 		}
@@ -80,7 +80,7 @@ func (e *enumerator) runBatches(
 ) bool {
 	hasTime := func() bool { return ctx.Err() == nil && time.Now().Before(e.Until) }
 	round := batches(e.searches, isWanted)
-	e.share = time.Until(e.Until) * time.Duration(e.Parallel) / time.Duration(2*len(slices.Concat(round...))+1)
+	e.timePerGroup = time.Until(e.Until) * time.Duration(e.Parallel) / time.Duration(2*len(slices.Concat(round...))+1)
 	e.InParallel(len(round), func(i int) {
 		for b := round[i]; len(b) > 0 && hasTime(); {
 			b = runCluster(ctx, b)
@@ -94,9 +94,9 @@ func (e *enumerator) runBatches(
 func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 	c := e.newCluster(b, journey.ManyGroups)
 	if b[0].isolation == alone { // the group has a cluster of its own
-		c.how = journey.ManyOrders
+		c.ordering = journey.ManyOrders
 	}
-	c.tap = e.newSequencer(c.begins, c.sequence()...)
+	c.tap = e.newSequencer(c.mayBeginGroup, c.sequence()...)
 	r, err := c.run(ctx, run.Options{})
 	if err != nil {
 		b[c.current].Interrupted()
@@ -107,13 +107,13 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 	}
 	for i, g := range b[:c.current+1] {
 		part := search.Enumerated{Test: g.test}
-		if e.trusts(g) {
+		if e.hasValidResults(g) {
 			part.Found = g.confirm(func(c explore.Choices) (*explore.Found, bool) { return g.test.Confirm(ctx, c) })
 		}
-		if !e.trusts(g) {
+		if !e.hasValidResults(g) {
 			g.isolate(i)
 			rest = append(rest, g)
-		} else if g.Bound() != orders.Memory { // Memory: the service keeps state outside its databases
+		} else if g.WhyIncomplete() != orders.Memory { // Memory: the service keeps state outside its databases
 			part.Seen = run.Baseline{
 				Took: e.observed[g.group.Steps[0]].baseline.Took, Assertions: r.Assertions, Notes: r.Notes,
 				Warnings: gotest.WarningsOf(r.Guests), Remedy: g.test.Remedy(r),
@@ -129,29 +129,29 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 // ordersOf summarizes the orders that a group has run, for the report.
 func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 	return search.Orders{
-		Count: g.Distinct(), All: g.claim() == "", Bound: string(g.claim()), Suspected: g.suspected,
-		NeverMet: g.Bound() == orders.Sequential && e.oneAtATime != "" && !g.locksSession,
+		Count: g.Distinct(), All: g.whyIncomplete() == "", Bound: string(g.whyIncomplete()), Suspected: g.suspected,
+		NeverMet: g.WhyIncomplete() == orders.Sequential && e.serializedStep != "" && !g.locksSession,
 		RunsLeft: g.runsLeft(e.Seeds),
 	}
 }
 
-// trusts reports whether the results of a group are valid. A database column that looks random in a reused cluster may
-// only be a counter, so it must also be random in new clusters. If the group had clusters of its own, trusts notes
-// which columns were random there.
-func (e *enumerator) trusts(g *groupSearch) bool {
+// hasValidResults reports whether the results of a group are valid. A database column that looks random in a reused
+// cluster may only be a counter, so it must also be random in new clusters. If the group had clusters of its own,
+// trusts notes which columns were random there.
+func (e *enumerator) hasValidResults(g *groupSearch) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if g.isolation == alone {
-		e.random = appendNew(e.random, g.Random)
+		e.varyingColumns = appendNew(e.varyingColumns, g.Random)
 	}
-	return g.isTrusted(e.random)
+	return g.isTrusted(e.varyingColumns)
 }
 
 // confirm checks each failure of a group by a control run in a new cluster, and returns the new findings. try is
 // run.Test.Confirm. A failure with an orders.Suspect is rerun in the suspect's order. Any other failure happened in a
 // serial order, and is rerun serially.
 func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) (all []explore.Found) {
-	suspects := slices.Concat(g.Suspects, g.earlier)
+	suspects := slices.Concat(g.Suspects, g.earlierSuspects)
 	for _, key := range g.runs.failingKeys() {
 		at := slices.IndexFunc(suspects, func(s orders.Suspect) bool { return s.Key == key })
 		if _, known := g.confirmed[key]; known {
@@ -168,19 +168,19 @@ func (g *groupSearch) confirm(try func(explore.Choices) (*explore.Found, bool)) 
 			case found != nil: // The search counts this control run itself.
 				all, g.confirmed[found.Outcome.Failure.Key] = append(all, *found), *found
 				g.runs.account.Failed += g.runs.take(key)
-				return account.Stands // the control run has the failure, too
+				return account.StillFails // the control run has the failure, too
 			case passed:
 				g.runs.account = g.runs.account.Plus(account.Account{Started: 1, Passed: 1})
 				return account.Gone
 			}
-			g.runs.account = g.runs.account.Plus(account.OfAside(account.Inconclusive, 1))
+			g.runs.account = g.runs.account.Plus(account.OfSetAside(account.Inconclusive, 1))
 			return account.Unclear
 		}
 		if reason := account.Decide(account.Facts{ReusedCluster: true}, inNewCluster); reason != "" {
 			g.runs.account.SetAside(reason, g.runs.take(key))
 		}
 		if 0 <= at && at < len(g.Suspects) && (found == nil || found.Outcome.Failure.Key != key) {
-			g.Stop(orders.Irregular) // the same order has given other statements or results
+			g.Stop(orders.NotRepeatable) // the same order has given other statements or results
 		}
 	}
 	return all

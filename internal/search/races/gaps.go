@@ -15,7 +15,7 @@ func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	gaps = s.missing.gaps(s.spec.Settings)
-	if s.unseen { // The service changes its SQLite file without announcing its statements.
+	if s.hasUnseenWrites { // The service changes its SQLite file without announcing its statements.
 		gaps = append(gaps, journey.Gap{
 			What:   "all orders of the statements, and variants of the requests",
 			Remedy: "raise --seeds, and add steps that send other values",
@@ -44,7 +44,7 @@ func (s *suite) comparisonGaps() (gaps []journey.Gap) {
 			})
 		}
 	}
-	random := slices.DeleteFunc(slices.Sorted(slices.Values(s.random)), func(place string) bool {
+	random := slices.DeleteFunc(slices.Sorted(slices.Values(s.varyingColumns)), func(place string) bool {
 		return place == equivalence.ResponsePlace && !s.spec.Settings.Responses
 	})
 	if len(random) > 0 {

@@ -60,14 +60,14 @@ func (s *suite) Describe(f *explain.Finding) error {
 	if v.Rank == journey.Unranked || f.Statements == nil { // The diagram of the cluster shows a crash better.
 		return nil
 	}
-	return outfile.Fill(findings.Beside(f.File, ".html"), racepage.New(*f, script, v).Write)
+	return outfile.WriteWith(findings.Beside(f.File, ".html"), racepage.New(*f, script, v).Write)
 }
 
 // priorityOf returns the value for explain.Finding.Rank; reports list lower values first. The verdict's rank is
 // doubled, so that odd values can lie between two ranks. Wrong data that is only in session and log tables comes after
 // server errors.
 func (s *suite) priorityOf(v journey.Verdict) int {
-	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidental) {
+	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidentalTables) {
 		return 2*int(journey.NoRecovery) + 1 // after NoRecovery, the next rank after ServerError
 	}
 	if v.Rank == journey.Disclosure || v.Rank == journey.DoubleGrant || v.Rank == journey.ExtraSuccess {
@@ -254,7 +254,7 @@ func (s *suite) withDifferingOrders(counts []assertions.Count) []assertions.Coun
 // describeOrders says which of the searched groups have run in all orders, and why the others have not.
 func (s *suite) describeOrders(searched map[string]bool) (text string) {
 	const maxNames = 8
-	if s.unseen {
+	if s.hasUnseenWrites {
 		return "not all orders were run, but only random schedules: windtunnel cannot see the statements, because " +
 			"the service has its own copy of SQLite or does not use database/sql\n"
 	}
@@ -263,13 +263,13 @@ func (s *suite) describeOrders(searched map[string]bool) (text string) {
 		if !searched[e.test.Name] {
 			continue
 		}
-		reason := string(e.claim())
+		reason := string(e.whyIncomplete())
 		switch problem, _, _ := strings.Cut(strings.TrimSpace(e.problem), "\n"); {
 		case e.locksSession:
 			reason = "the service locks the session; the same requests were also sent from two browsers"
-		case e.Bound() == orders.Sequential:
-			reason += "; " + s.moreWorkers()
-		case e.Bound() == orders.Aborted && problem != "":
+		case e.WhyIncomplete() == orders.Sequential:
+			reason += "; " + s.adviceOnWorkers()
+		case e.WhyIncomplete() == orders.Aborted && problem != "":
 			reason += fmt.Sprintf(" (%.200s)", problem)
 		}
 		names[reason] = append(names[reason], e.test.Name)

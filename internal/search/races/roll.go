@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/races/journey"
 )
 
-// A roll lists all groups that were planned for all journeys. Each group is either sent, or has a reason why it is not.
-type roll struct {
+// A groupList lists all groups that were planned for all journeys. Each group is either sent, or has a reason why it is
+// not.
+type groupList struct {
 	early, late []journey.Group // late groups are less promising, and wait for all early groups
 	unsent      []unsentGroup
 }
@@ -44,7 +45,7 @@ func selectorOf(pattern, without string) journey.Selector {
 
 // add adds the groups of a plan with their twins, which send the second request from a second browser. The twins come
 // after the other groups, unless twinsFirst is set.
-func (r *roll) add(
+func (r *groupList) add(
 	j journey.Journey, plan journey.Plan, selected journey.Selector, works func(journey.Group) bool, twinsFirst bool,
 ) {
 	twins, failed := plan.Twins(selected, works)
@@ -53,7 +54,7 @@ func (r *roll) add(
 		groups = slices.Concat(twins, plan.Groups)
 	}
 	for _, g := range groups {
-		if plan.IsLate(g) {
+		if plan.IsLowPriority(g) {
 			r.late = append(r.late, g)
 		} else {
 			r.early = append(r.early, g)
@@ -71,14 +72,14 @@ func (r *roll) add(
 	}
 }
 
-func (r *roll) groups() []journey.Group { return slices.Concat(r.early, r.late) }
+func (r *groupList) groups() []journey.Group { return slices.Concat(r.early, r.late) }
 
 // maxNamedUnsent bounds the unsent groups that reports list by their names.
 const maxNamedUnsent = 1000
 
 // unsentTests returns a report entry for each group that was never sent; see search.Traits.Unsent. It leaves out the
 // groups in sent, which also has the groups that were sent to replay failure files.
-func (r *roll) unsentTests(path string, sent []journey.Group) (tests []search.Searchable) {
+func (r *groupList) unsentTests(path string, sent []journey.Group) (tests []search.Searchable) {
 	isSent := map[string]bool{}
 	for _, g := range sent {
 		isSent[g.Name()] = true

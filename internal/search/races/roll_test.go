@@ -51,7 +51,7 @@ func TestPlannedGroupsAreSearchedUnderExploredOrNotSearched(t *testing.T) {
 		writers, hasLogin := []int{1, 4, 9, 20, 70}[seed%5], random.IntN(2) == 0
 		j, effects := generateJourney(t, random, writers, hasLogin)
 		selected := selectorOf([]string{".", ".", "^s1"}[random.IntN(3)], []string{"", "s2$"}[random.IntN(2)])
-		var r roll
+		var r groupList
 		r.add(j, j.Plan(effects, journey.Settings{Copies: 2}, selected), selected, func(g journey.Group) bool {
 			return crc32.ChecksumIEEE([]byte(g.Name()))%4 != 0
 		}, random.IntN(2) == 0)

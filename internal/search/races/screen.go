@@ -25,7 +25,7 @@ const maxScreened = 20
 // needsScreening reports whether all orders of a group were run (its claim is empty), the group may share a cluster,
 // and it has random runs left.
 func (e *enumerator) needsScreening(g *groupSearch) bool {
-	return g.claim() == "" && g.isolation != alone && g.runsLeft(e.Seeds) > 0
+	return g.whyIncomplete() == "" && g.isolation != alone && g.runsLeft(e.Seeds) > 0
 }
 
 // screen gives the first groups of a batch their random runs in one cluster, and returns the groups that it has not
@@ -38,7 +38,7 @@ func (e *enumerator) screen(ctx context.Context, b batch) (rest batch) {
 		b[c.current].suspected, r.Assertions = true, nil
 	}
 	for _, g := range b[:c.current+1] {
-		g.suspected = g.suspected || !e.trusts(g)
+		g.suspected = g.suspected || !e.hasValidResults(g)
 		e.Report(search.Enumerated{
 			Test: g.test, Orders: e.ordersOf(g), Passed: g.passed, Found: g.repeated,
 			Seen: run.Baseline{Assertions: r.Assertions},
@@ -65,7 +65,7 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 		if r.Number == 0 {
 			s.started = clock.Now
 		}
-		s.runs, proceeds = 0, !g.suspected && s.begins(r.Number, time.Duration(clock.Now-s.started))
+		s.runs, proceeds = 0, !g.suspected && s.mayBeginGroup(r.Number, time.Duration(clock.Now-s.started))
 	case control.BeginOrder:
 		s.runs++
 		proceeds = !g.suspected && g.runsLeft(s.Seeds) > 0 && s.runs <= maxScreened && time.Now().Before(s.until)
@@ -77,16 +77,16 @@ func (s *screener) Serve(clock *eventqueue.Queue, r control.Request, respond fun
 	return true
 }
 
-// noteScreened records the judgement of a random run, and reports whether the run counts in the search's report.
+// noteRandomRun records the judgement of a random run, and reports whether the run counts in the search's report.
 //
 // In j, Random lists the columns that may have any value, Equal says that the run has the results of a serial run, and
 // Unchecked that it has neither passed nor failed. Unjudged says why the comparison cannot tell whether the data is
 // right.
-func (g *groupSearch) noteScreened(j control.Judgement) (isReported bool) {
+func (g *groupSearch) noteRandomRun(j control.Judgement) (isReported bool) {
 	g.Random = appendNew(g.Random, j.Random)
 	switch found, known := g.confirmed[j.Key]; {
 	case j.Equal && j.Unchecked: // The data is right, so runs in new clusters would be just as inconclusive.
-		g.doubt = cmp.Or(g.doubt, j.Unjudged)
+		g.sharedUnjudged = cmp.Or(g.sharedUnjudged, j.Unjudged)
 	case j.Unjudged != "":
 		g.suspected = true
 	case j.Unchecked:

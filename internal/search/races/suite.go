@@ -31,38 +31,39 @@ import (
 // suite is the search.Suite for the groups of a job file. Each run starts the driver, the program that sends the
 // requests of a group and judges their effect.
 type suite struct {
-	spec        journey.Spec
-	specFiles   map[bool]string // where the driver reads spec, by Settings.MailTLS
-	with        run.With        // the servers that the service finds on localhost
-	showsBodies bool            // whether even reports that are meant to be published show request and response bodies
-	files       []nodes.File    // the files with which the node of a Go service starts
-	groups      []journey.Group
-	unsent      []search.Searchable    // planned groups that are not sent; see search.Traits
-	observed    map[string]observation // by the ID of a step
-	idle        []dbwire.Statement     // what the service sends without any request
-	// oneAtATime is a step whose copies the service has handled one after the other, as a single worker does, or "".
-	oneAtATime   string
-	servesOthers bool   // the service has handled a request while another one was waiting for the database
-	caveat       string // what a passing verdict must add, or ""; set by Summarize
-	// unseen says that the service changes its file of SQLite without announcing the statements, so that they cannot
-	// be put in order.
-	unseen      bool
-	isGo        bool            // the service is a Go package
-	skipsLocked bool            // the service has sent a statement with SKIP LOCKED
-	incidental  []string        // tables that look like sessions or logs; see journey.Plan
-	underived   []journey.Gap   // the groups that could not be derived
-	probes      account.Account // the runs of the method probe that have not passed
-	searches    []*groupSearch  // the searches of the latest call of Enumerate
+	spec           journey.Spec
+	specFiles      map[bool]string // where the driver reads spec, by Settings.MailTLS
+	with           run.With        // the servers that the service finds on localhost
+	showsBodies    bool            // whether even reports that are meant to be published show request and response bodies
+	files          []nodes.File    // the files with which the node of a Go service starts
+	groups         []journey.Group
+	unsent         []search.Searchable    // planned groups that are not sent; see search.Traits
+	observed       map[string]observation // by the ID of a step
+	idleStatements []dbwire.Statement     // what the service sends without any request
+	// serializedStep is a step whose copies the service has handled one after the other, as a single worker does, or
+	// "".
+	serializedStep     string
+	servesConcurrently bool   // the service has handled a request while another one was waiting for the database
+	caveat             string // what a passing verdict must add, or ""; set by Summarize
+	// hasUnseenWrites says that the service changes its file of SQLite without announcing the statements, so that they
+	// cannot be put in order.
+	hasUnseenWrites  bool
+	isGo             bool            // the service is a Go package
+	skipsLocked      bool            // the service has sent a statement with SKIP LOCKED
+	incidentalTables []string        // tables that look like sessions or logs; see journey.Plan
+	underivedGroups  []journey.Gap   // the groups that could not be derived
+	unpassedProbes   account.Account // the runs of the method probe that have not passed
+	searches         []*groupSearch  // the searches of the latest call of Enumerate
 
-	mu          sync.Mutex                 // guards what follows, since runs are concurrent
-	verdicts    map[string]journey.Verdict // what the driver has recorded, by the key of the failure
-	unjudged    map[string]string          // why a random run could not be judged, by the name of its group
-	compared    []string                   // stand-ins (fakes of external hosts) with calls that were compared
-	uncompared  []string                   // stand-ins with calls that could not be read
-	random      []string                   // the columns in which serial runs of new clusters have differed
-	missing     missingHosts               // hosts without a stand-in that the service has tried to reach
-	failedFiles []fs.PathError             // what the programs could not open while the latest journey was sent once
-	recorded    account.Account            // what any cluster has left unchecked; search.Engine sees only random runs
+	mu             sync.Mutex                 // guards what follows, since runs are concurrent
+	verdicts       map[string]journey.Verdict // what the driver has recorded, by the key of the failure
+	unjudged       map[string]string          // why a random run could not be judged, by the name of its group
+	compared       []string                   // stand-ins (fakes of external hosts) with calls that were compared
+	uncompared     []string                   // stand-ins with calls that could not be read
+	varyingColumns []string                   // the columns in which serial runs of new clusters have differed
+	missing        missingHosts               // hosts without a stand-in that the service has tried to reach
+	failedFiles    []fs.PathError             // what the programs could not open while the latest journey was sent once
+	recorded       account.Account            // what any cluster has left unchecked; search.Engine sees only random runs
 }
 
 // New returns the suite for the arguments of windtunnel races.
@@ -159,7 +160,7 @@ func (s *suite) Start(ctx context.Context, t run.Test, p overlay.Run, o run.Opti
 
 func (s *suite) newSequencer(begins func(int, time.Duration) bool, groups ...sequencer.Group) *sequencer.Sequencer {
 	return sequencer.New(sequencer.Config{
-		Groups: groups, Begins: begins, StandIns: s.spec.Settings.ComparedHosts(), Idle: s.idle,
+		Groups: groups, Begins: begins, StandIns: s.spec.Settings.ComparedHosts(), Idle: s.idleStatements,
 	})
 }
 
@@ -214,7 +215,7 @@ func (s *suite) start(
 		s.uncompared = appendNew(s.uncompared, []string{e.Name})
 	}
 	for _, e := range r.Records.All(records.Random) {
-		s.random = appendNew(s.random, []string{e.Name})
+		s.varyingColumns = appendNew(s.varyingColumns, []string{e.Name})
 	}
 	for _, e := range r.Records.All(records.Unjudged) {
 		s.unjudged[e.Name] = cmp.Or(s.unjudged[e.Name], secrets.Hide(e.Text))
@@ -230,7 +231,7 @@ func (s *suite) start(
 // whyUnjudged returns why an order or a random run of a group could not be judged, or nothing.
 func (s *suite) whyUnjudged(test string) string {
 	for _, g := range s.searches {
-		if reason := cmp.Or(g.Unjudged, g.doubt); g.test.Name == test && reason != "" {
+		if reason := cmp.Or(g.Unjudged, g.sharedUnjudged); g.test.Name == test && reason != "" {
 			return reason
 		}
 	}
@@ -239,10 +240,10 @@ func (s *suite) whyUnjudged(test string) string {
 	if s.unjudged[test] == "" && s.mayNeverMeet(test) {
 		const noOrder = "the requests may never meet, and no order was run to find that out; allow orders with " +
 			"--orders and --for"
-		if s.servesOthers {
+		if s.servesConcurrently {
 			return noOrder
 		}
-		return noOrder + ", or " + s.moreWorkers()
+		return noOrder + ", or " + s.adviceOnWorkers()
 	}
 	return s.unjudged[test]
 }
@@ -252,12 +253,12 @@ func (s *suite) whyUnjudged(test string) string {
 // locks a session.
 func (s *suite) mayNeverMeet(test string) bool {
 	isKnown := slices.ContainsFunc(s.searches, func(g *groupSearch) bool {
-		return g.Distinct() > 0 || g.test.Name == test && g.claim() != orders.NoTime
+		return g.Distinct() > 0 || g.test.Name == test && g.whyIncomplete() != orders.NoTime
 	})
 	g, _ := s.group(test)
 	// Retries means that the group repeats one step under faults. With two browsers, its requests have separate
 	// sessions.
-	return s.oneAtATime != "" && !isKnown && !g.Retries() && !(s.servesOthers && g.HasTwoBrowsers())
+	return s.serializedStep != "" && !isKnown && !g.Retries() && !(s.servesConcurrently && g.HasTwoBrowsers())
 }
 
 // verdictOf returns the verdict of the runs that have failed with a key.

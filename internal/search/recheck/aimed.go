@@ -43,8 +43,8 @@ func (s *session) aim(standard Standard) (best provoke.Planner, aimed Aimed) {
 
 // A demand is the number of runs of each kind that must pass.
 type demand struct {
-	aimed, fresh int  // fresh runs are ordinary runs, without aimed delays
-	restsOnAim   bool // the confidence is computed from the aimed runs
+	aimed, fresh  int  // fresh runs are ordinary runs, without aimed delays
+	usesAimedRuns bool // the confidence is computed from the aimed runs
 }
 
 func (d demand) runs() int { return d.aimed + d.fresh }
@@ -78,7 +78,7 @@ func (o observed) freshRuns() int { return o.search.runs() - o.aimed.Runs }
 // same bug at other lines: if a fix covers only one of two racing sites, the bug remains but fails less often.
 func (o observed) spareRuns() int {
 	d := o.demand()
-	if !d.restsOnAim {
+	if !d.usesAimedRuns {
 		return 0
 	}
 	// Rarer is the factor by which the bug may have become rarer and must still be ruled out.

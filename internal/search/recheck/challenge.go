@@ -20,10 +20,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// challenged is the result of a challenge: the runs that try to break a fix with long delays. In Outlasted, Needed is
-// the shortest delay that has brought the failure back, or 0. Broken says that the fix does not work, and Other
+// longDelayResult is the result of a challenge: the runs that try to break a fix with long delays. In Outlasted, Needed
+// is the shortest delay that has brought the failure back, or 0. Broken says that the fix does not work, and Other
 // describes a run with another failure that may be the same bug.
-type challenged struct {
+type longDelayResult struct {
 	provoke.Outlasted
 	account account.Account // how the runs have ended; a failure is set aside unless it breaks the fix
 	keys    []string        // the keys of the failures
@@ -40,7 +40,7 @@ type challenged struct {
 const maxKeys = 5
 
 // count adds a run that does not break the fix by itself.
-func (o *challenged) count(r run.Result, hasResult bool) {
+func (o *longDelayResult) count(r run.Result, hasResult bool) {
 	o.account = o.account.Plus(r.Replaced) // the other executions of this run, which were set aside
 	switch {
 	case !hasResult:
@@ -65,7 +65,7 @@ type planRunner func(planner.Plan) (run.Planned, run.Result)
 // on which the fix relies. At first only the recorded message counts as a return of the failure, so that a generous
 // timeout at the same line does not end the challenge. If that line has failed with another message, the challenge is
 // repeated, and then any message counts.
-func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Time) (o challenged) {
+func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Time) (o longDelayResult) {
 	anyMessage, sawOther := false, false
 	c.Try = func(plan planner.Plan) (provoke.Trial, bool) {
 		if time.Now().After(until) {
@@ -112,9 +112,9 @@ func (s *session) outlast(c provoke.Challenge, makeRun planRunner, until time.Ti
 // challenge tries to break a fix with long delays, until the given time. If that succeeds, the Answer has the failure.
 // Tests of clusters and of ops.Check are not challenged: their faults and generated programs belong to no line of
 // source at which a delay could be aimed.
-func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Time) (o challenged, a Answer) {
+func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Time) (o longDelayResult, a Answer) {
 	s, cause := t.session, verdict.CauseOf(t.session.File)
-	test, _, err := t.engine.Recorded(s.File)
+	test, _, err := t.engine.BuildRecorded(s.File)
 	if err != nil || test.Programs || test.Cluster || test.With != nil {
 		return o, Answer{Problem: err}
 	}
@@ -125,7 +125,7 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 	if usual.Failure != nil && s.isAccepted(*usual.Failure) {
 		return o, Answer{Account: acceptedRuns(usual.Failure.Key, 1)}
 	} else if usual.Failure != nil { // The same run passed as the search's baseline, so the failure does not repeat.
-		return o, Answer{Account: account.OfAside(account.NotRepeated, 1)}
+		return o, Answer{Account: account.OfSetAside(account.NotRepeated, 1)}
 	}
 	test.MarksTimeouts = true
 	c := provoke.Challenge{Planner: p, Package: test.Package, Usual: usual.Result, Seed: s.Seed}
@@ -179,7 +179,7 @@ func (t goTest) challenge(ctx context.Context, p provoke.Planner, until time.Tim
 
 // describeLimit says what the long delays have shown about a fix that they have not broken. wait is a sleep or timeout
 // that the test had before the fix, and that a delay has exceeded; it may be zero.
-func describeLimit(o challenged, wait OldWait) string {
+func describeLimit(o longDelayResult, wait OldWait) string {
 	if wait.Delay > 0 && (o.Needed == 0 || wait.Delay <= o.Needed) {
 		return wait.String()
 	}

@@ -34,8 +34,8 @@ func (s Standard) needed(before settings.Rate) int {
 	return int(min(max(math.Ceil(s.Rarer*s.runsToExclude(before)), minRuns), maxRuns))
 }
 
-// shown returns the factor by which the bug must at least have become rarer, given a number of passing runs. Below 1,
-// the runs are too few to show any improvement.
-func (s Standard) shown(before settings.Rate, clean int) float64 {
+// provenFactor returns the factor by which the bug must at least have become rarer, given a number of passing runs.
+// Below 1, the runs are too few to show any improvement.
+func (s Standard) provenFactor(before settings.Rate, clean int) float64 {
 	return float64(clean) / s.runsToExclude(before)
 }

@@ -42,8 +42,8 @@ type tracker struct {
 // move is a line before and after an edit.
 type move struct{ from, to settings.Line }
 
-// linesOf returns a tracker for all lines of a failure.
-func linesOf(file explore.File) tracker {
+// trackerOf returns a tracker for all lines of a failure.
+func trackerOf(file explore.File) tracker {
 	fault := run.IsFault(verdict.CauseOf(file))
 	t := tracker{lines: evidence.LinesOf(file), invariant: file.Failure.Invariant, fault: fault}
 	if len(t.lines) > 0 && t.isCheck(t.lines[0]) {
@@ -56,11 +56,11 @@ func linesOf(file explore.File) tracker {
 	return t
 }
 
-// checksOf returns a tracker for bisect, which follows only the failing checks whose text is known. A commit that lacks
-// such a check cannot show the bug, which is a caveat. A commit that lacks the racing code simply does not have the
-// bug.
-func checksOf(file explore.File) tracker {
-	t := linesOf(file)
+// newCheckTracker returns a tracker for bisect, which follows only the failing checks whose text is known. A commit
+// that lacks such a check cannot show the bug, which is a caveat. A commit that lacks the racing code simply does not
+// have the bug.
+func newCheckTracker(file explore.File) tracker {
+	t := trackerOf(file)
 	t.lines = slices.DeleteFunc(t.lines, func(l settings.Line) bool { return l.Text == "" || !t.isCheck(l) })
 	return t
 }
@@ -91,7 +91,7 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 	}
 	switch checks := t.foundChecks(); {
 	case len(t.removed) > 0, evidence.HasChecks(module, checks, t.hashes):
-	case t.hasReplacement(): // The replacement goes first, because tracker.moved lets later elements take precedence.
+	case t.hasReplacement(): // The replacement goes first, because tracker.currentKey lets later elements take precedence.
 		t.found = slices.Insert(t.found, 0, move{t.replacement, t.replacement})
 	default:
 		t.changed = checks
@@ -170,8 +170,8 @@ func (t *tracker) hasReplacement() bool {
 	return l.Function != "" && l.Text != "" && !strings.HasPrefix(l.Text, "//")
 }
 
-// moved returns the key of a failure with the present positions of its lines.
-func (t *tracker) moved(key string) string {
+// currentKey returns the key of a failure with the present positions of its lines.
+func (t *tracker) currentKey(key string) string {
 	positions := map[string]string{}
 	for _, m := range t.found {
 		positions[m.from.String()] = m.to.String()

@@ -31,7 +31,7 @@ func TestANamedLineReplacesARemovedCheck(t *testing.T) {
 	lines := located(5)
 	require.True(t, lines.caveats([]bool{true}).None())
 	require.Equal(t, []string{"`eventually(closed)` in a_test.go"}, lines.caveats([]bool{false}).Unreached)
-	require.Equal(t, "a_test.go:5", lines.moved("a_test.go:9"))
+	require.Equal(t, "a_test.go:5", lines.currentKey("a_test.go:9"))
 }
 
 func TestAFixMayRemoveARacingLineButNotAFailingCheck(t *testing.T) {
@@ -39,7 +39,7 @@ func TestAFixMayRemoveARacingLineButNotAFailingCheck(t *testing.T) {
 	const source = "package a\n\nfunc TestA() {}\n\nfunc TestB() {\n\tcount(\"a\")\n}\n"
 	require.NoError(t, os.WriteFile(filepath.Join(module, "a_test.go"), []byte(source), 0o600))
 	for key, removed := range map[string]int{"a_test.go:4": 1, "data race at a_test.go:4": 0} {
-		lines := linesOf(explore.File{
+		lines := trackerOf(explore.File{
 			Failure: explore.FileFailure{Key: key},
 			Config:  map[string]string{"failing line 1": `a_test.go:4 TestA: count("a")`},
 		})
@@ -78,7 +78,7 @@ func TestALineWithTheSameTextDoesNotReplaceARemovedCheck(t *testing.T) {
 	require.Equal(t, "2 two()", file.Config["copies of the check"])
 	for body, removed := range map[string]int{other: 1, failing: 0, other + "two()\nwait()\nmust()\n": 0} {
 		write(body)
-		lines := linesOf(file)
+		lines := trackerOf(file)
 		lines.locate(module)
 		require.Len(t, lines.removed, removed, body)
 	}

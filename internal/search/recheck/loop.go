@@ -23,9 +23,9 @@ import (
 // loopLimit is the time limit for one test process of a loop; see looped.
 const loopLimit = 2 * time.Minute
 
-// looped is an ordinary test whose failure was seen only in a loop of plain go test, outside the simulator. Each
+// loopedTest is an ordinary test whose failure was seen only in a loop of plain go test, outside the simulator. Each
 // process counts as a run.
-type looped struct {
+type loopedTest struct {
 	marks   // which of the failure's lines the processes have reached
 	session *session
 	record  loop.Record
@@ -46,7 +46,7 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 		return nil, cmp.Or(err, fmt.Errorf("package %s has no tests", path))
 	}
 	s.usePackage(packages[0])
-	l := &looped{marks: marks{scratch: s.scratch}, session: s, record: record}
+	l := &loopedTest{marks: marks{scratch: s.scratch}, session: s, record: record}
 	test := loop.Test{Package: packages[0], Name: gotest.NameOf(name), Tags: s.Tags, Tree: s.tree}
 	l.test, err = test.Build(ctx, plain, record.Race, test.Package.BinaryIn(filepath.Join(s.scratch, "loop")))
 	if err != nil || test.Package.Cached { // The go command replaces no file of the module cache.
@@ -56,7 +56,7 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := l.watch(replace, s.locate(test.Package.Module)); err != nil {
+	if err := l.addProbes(replace, s.locate(test.Package.Module)); err != nil {
 		return nil, err
 	}
 	if plain.File, err = gotool.WriteOverlay(replace, s.scratch); err != nil {
@@ -66,12 +66,12 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 	return l, err
 }
 
-func (l *looped) close() {}
+func (l *loopedTest) close() {}
 
 // replay returns an empty answer, because a loop records no schedule.
-func (l *looped) replay(context.Context, findings.Kept) Answer { return Answer{} }
+func (l *loopedTest) replay(context.Context, findings.Kept) Answer { return Answer{} }
 
-func (l *looped) search(ctx context.Context, r round) Answer {
+func (l *loopedTest) search(ctx context.Context, r round) Answer {
 	until := time.Now().Add(r.limit)
 	isOver := func(a Answer) bool { return a.runs() >= r.runs || r.limit > 0 && time.Now().After(until) }
 	isWanted := func(e loop.Ended) bool { return l.session.isWanted(*e.Failure) }
@@ -89,7 +89,7 @@ func (l *looped) search(ctx context.Context, r round) Answer {
 }
 
 // repeat runs processes of a binary until isDone says so.
-func (l *looped) repeat(
+func (l *loopedTest) repeat(
 	ctx context.Context, test loop.Test, isWanted func(loop.Ended) bool, isDone func(Answer) bool,
 ) (a Answer) {
 	err := test.Repeat(ctx, l.record.Mode, loopLimit, func(e loop.Ended) bool {
@@ -130,9 +130,9 @@ func answerOfProcess(test string, e loop.Ended, isWanted func(loop.Ended) bool) 
 	return a
 }
 
-// control runs the binary that originally failed, which lacks the fix, for at most limit. It returns how often that
-// binary fails on this machine now. If it measures no rate, unknown says why.
-func (l *looped) control(ctx context.Context, limit time.Duration) (_ settings.Rate, unknown string) {
+// measureUnfixed runs the binary that originally failed, which lacks the fix, for at most limit. It returns how often
+// that binary fails on this machine now. If it measures no rate, unknown says why.
+func (l *loopedTest) measureUnfixed(ctx context.Context, limit time.Duration) (_ settings.Rate, unknown string) {
 	old, until := l.test, time.Now().Add(limit)
 	var ok bool
 	if old.Package.Binary, ok = l.record.KeptBinary(); !ok {

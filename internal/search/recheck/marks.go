@@ -15,8 +15,8 @@ type marks struct {
 	placed  []bool // whether each watched line has a probe
 }
 
-// watch adds the probes of some lines to replace, the files of an overlay.
-func (m *marks) watch(replace map[string]string, lines []probe.Line) (err error) {
+// addProbes adds the probes of some lines to replace, the files of an overlay.
+func (m *marks) addProbes(replace map[string]string, lines []probe.Line) (err error) {
 	m.placed, err = probe.Replace(replace, lines, m.scratch, probe.Code{
 		Imports: `import windtunnel_os "os"`,
 		Call: func(i int) string { // The environment variable saves repeating the Mkdir system call.

@@ -106,7 +106,7 @@ func warn(err error) { fmt.Fprintln(os.Stderr, err) }
 // files that are kept with a simulation, so the code must be in a disposable copy beside scratch. Without a replay it
 // continues after the failure, so that answers about two versions can be compared by their other failures.
 func (q Question) Ask(ctx context.Context, scratch string) Answer {
-	s, err := q.open(ctx, scratch, checksOf(q.File), true)
+	s, err := q.open(ctx, scratch, newCheckTracker(q.File), true)
 	if err != nil {
 		return Answer{Problem: err}
 	}
@@ -124,7 +124,7 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 	}
 	a = a.plus(s.search(ctx, r))
 	if a.Failed > 0 { // Count the failures of nearby schedules as failed runs: the caveats name what else fails.
-		a.Account = a.Account.Confirm(account.NearReplay)
+		a.Account = a.Account.CountAsFailed(account.NearReplay)
 	}
 	return s.withMissingSubtest(ctx, s.withLineCaveats(a))
 }
@@ -133,7 +133,7 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 func (s *session) replayFile(ctx context.Context) Answer {
 	file := s.File
 	if s.stored.Failure == nil { // The replay of an ordinary Go test finds moved lines by itself.
-		file.Failure.Key = s.moved(file.Failure.Key)
+		file.Failure.Key = s.currentKey(file.Failure.Key)
 	}
 	path, err := file.Write(filepath.Join(s.scratch, "replay"))
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *session) withMissingSubtest(ctx context.Context, a Answer) Answer {
 	if !isTest || subtest == "" || a.Found != nil || a.Problem != nil {
 		return a
 	}
-	test, _, err := t.engine.Recorded(s.File)
+	test, _, err := t.engine.BuildRecorded(s.File)
 	if err != nil {
 		return a.plus(Answer{Problem: err})
 	}

@@ -22,7 +22,7 @@ func (v *Verification) searchDataRaces(ctx context.Context, s *session) (a Answe
 	const what = "data races"
 	test, isTest := s.subject.(goTest)
 	// A looped subject is a test whose failure was seen only in a loop of plain go test.
-	switch plain, isLoop := s.subject.(*looped); {
+	switch plain, isLoop := s.subject.(*loopedTest); {
 	case isLoop && !plain.record.Race:
 		a.Account.AddGap(what, "run go test -race")
 	case !isTest, test.engine.HasRaceDetector(), strings.HasPrefix(s.File.Scenario, search.GroupPrefix):

@@ -64,27 +64,27 @@ type observed struct {
 	Standard
 	before         settings.Rate // the failure rate without the fix
 	aimed          Aimed
-	long           challenged    // the runs that have tried to break the fix with long delays
-	waits          waitsSeen     // the test's sleeps and timeouts that a delay has outlasted
-	race           Answer        // the answer of the search with the race detector
-	replay, search Answer        // The search includes the aimed runs.
-	took           time.Duration // The search has taken this long.
-	isVariant      bool          // The failure that was found only resembles the recorded failure.
-	isDiscounted   bool          // before leaves out the runs that only outlasted a wait of the test.
-	isLoop         bool          // The runs are processes of plain go test, and there is no replay.
-	unrated        string        // why plain go test has measured no rate without the fix
+	longDelays     longDelayResult // the runs that have tried to break the fix with long delays
+	waits          waitsSeen       // the test's sleeps and timeouts that a delay has outlasted
+	race           Answer          // the answer of the search with the race detector
+	replay, search Answer          // The search includes the aimed runs.
+	took           time.Duration   // The search has taken this long.
+	isVariant      bool            // The failure that was found only resembles the recorded failure.
+	isDiscounted   bool            // before leaves out the runs that only outlasted a wait of the test.
+	isLoop         bool            // The runs are processes of plain go test, and there is no replay.
+	unrated        string          // why plain go test has measured no rate without the fix
 }
 
 func (o observed) result() Result {
 	all := o.replay.plus(o.search)
 	r := Result{Status: Undecided, Before: o.before, Runs: o.search.runs(), Aimed: o.aimed}
-	r.Account = all.Account.Plus(o.long.account).Plus(o.race.Account).Plus(all.leaks)
+	r.Account = all.Account.Plus(o.longDelays.account).Plus(o.race.Account).Plus(all.leaks)
 	d := o.demand() // how many aimed and ordinary runs must pass
 	if o.before.IsKnown() {
 		r.Needed = d.runs()
 	}
-	if o.long.Runs > 0 {
-		r.LongDelays = &o.long.Outlasted
+	if o.longDelays.Runs > 0 {
+		r.LongDelays = &o.longDelays.Outlasted
 	}
 	if all.Found != nil || all.Failed > 0 {
 		r = o.withFailure(r, all)
@@ -103,16 +103,16 @@ func (o observed) result() Result {
 // withFailure adds the verdict to a result whose replay or search has failed.
 func (o observed) withFailure(r Result, all Answer) Result {
 	switch {
-	case o.isVariant && !o.long.Broken:
+	case o.isVariant && !o.longDelays.Broken:
 		r.Status, r.Failures = FailsOtherwise, failuresOf(*all.Found)
 		r.Reason = "the same line fails with another message"
 	case o.replay.Found != nil:
 		r.Status, r.Failures, r.Reason = StillFails, failuresOf(*all.Found), "the replay, or a similar schedule, fails"
-	case all.Found != nil && o.long.Broken:
+	case all.Found != nil && o.longDelays.Broken:
 		r.Status, r.Failures = StillFails, failuresOf(*all.Found)
-		r.Reason = "the failure returns when a goroutine is delayed for " + o.long.Delay()
+		r.Reason = "the failure returns when a goroutine is delayed for " + o.longDelays.Delay()
 		r.Advice = "wait for that goroutine, instead of sleeping or giving up so soon"
-		if o.long.BeforeLock {
+		if o.longDelays.BeforeLock {
 			r.Advice = "the race begins before that lock is taken: hold it for the whole operation"
 		}
 	case all.Found != nil:
@@ -143,16 +143,16 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 		r.Status, r.Failures = FailsOtherwise, failuresOf(o.race.Caveats.Failures...)
 		r.Reason = passed + ", but the test fails with the race detector"
 		r.Advice = "if that failure predates your fix, --no-race leaves out these runs"
-	case o.long.other != nil:
+	case o.longDelays.other != nil:
 		how := "the test fails at another line"
-		if o.long.sameLine {
+		if o.longDelays.sameLine {
 			how = "the same line fails with another message"
 		}
-		r.Failures = failuresOf(*o.long.other)
-		r.Reason = fmt.Sprintf("%s, but %s when a goroutine is delayed for %s", passed, how, o.long.Delay())
+		r.Failures = failuresOf(*o.longDelays.other)
+		r.Reason = fmt.Sprintf("%s, but %s when a goroutine is delayed for %s", passed, how, o.longDelays.Delay())
 		r.Advice = "wait for that goroutine; if this is a timeout of the test, make it longer"
-	case o.long.hangsAgain:
-		r.Reason = passed + ", but the deadlock returns when a goroutine is delayed for " + o.long.Delay()
+	case o.longDelays.hangsAgain:
+		r.Reason = passed + ", but the deadlock returns when a goroutine is delayed for " + o.longDelays.Delay()
 		r.Advice = "the recorded deadlock has followed a timeout, too: search the test with --long-delays"
 	case all.Problem != nil:
 		r.Reason = fmt.Sprintf("%.500v", all.Problem)
@@ -170,12 +170,12 @@ func (o observed) withoutFailure(r Result, all Answer) Result {
 	case !o.before.IsKnown():
 		r.Reason = passed + ", but " + cmp.Or(o.unrated, "the file does not say how often the failure has happened")
 		r.Advice = "measure that with --before COMMIT, for a commit without the fix"
-	case r.Runs-o.aimed.Runs < d.fresh, d.restsOnAim && o.aimed.Runs < d.aimed:
+	case r.Runs-o.aimed.Runs < d.fresh, d.usesAimedRuns && o.aimed.Runs < d.aimed:
 		r.Reason, r.Advice = o.shortfall(passed, r.Needed)
-	case o.long.Incomplete:
+	case o.longDelays.Incomplete:
 		r.Reason, r.Advice = passed+", but the runs with long delays have not ended", "use a longer --for"
 	default:
-		r.Status, r.Confidence, r.Aimed.Decides = Fixed, o.Confidence, d.restsOnAim
+		r.Status, r.Confidence, r.Aimed.Decides = Fixed, o.Confidence, d.usesAimedRuns
 		r.Reason = passed + "; " + o.describeFix()
 	}
 	return r
@@ -196,21 +196,21 @@ func (o observed) describePassed() string {
 
 // describeFix says what the runs have shown about a fix, and what they have not.
 func (o observed) describeFix() string {
-	text, restsOnAim := "before, "+o.describeBefore(), o.demand().restsOnAim
+	text, restsOnAim := "before, "+o.describeBefore(), o.demand().usesAimedRuns
 	if restsOnAim {
 		text += "; " + o.aimed.describeCoverage(o.search.runs())
 	} else if o.Rarer > 1 { // Aimed runs say nothing about a rarer bug at other lines.
 		text += fmt.Sprintf("; that also rules out a bug that is only %g times rarer", o.Rarer)
 	}
-	if o.long.Runs > 0 {
-		return text + "; " + describeLimit(o.long, o.waits.limit)
+	if o.longDelays.Runs > 0 {
+		return text + "; " + describeLimit(o.longDelays, o.waits.limit)
 	}
 	return text + "; no long delays were tried, so a sleep or a retry that only hides the bug may pass, too"
 }
 
 func (o observed) describeBefore() string {
 	before, noun := o.before, "run"
-	if o.demand().restsOnAim {
+	if o.demand().usesAimedRuns {
 		before, noun = o.aimed.Before, "aimed run"
 	}
 	text := fmt.Sprintf("%d of %s failed", before.Failed, textfmt.Plural(before.Runs, noun))
@@ -224,17 +224,17 @@ func (o observed) describeBefore() string {
 func (o observed) shortfall(passed string, needed int) (reason, advice string) {
 	runs := o.search.runs()
 	reason = fmt.Sprintf("%s, but %d are needed; before, %s", passed, needed, o.describeBefore())
-	if times := math.Floor(o.shown(o.before, runs-o.aimed.Runs)); times >= 2 {
+	if times := math.Floor(o.provenFactor(o.before, runs-o.aimed.Runs)); times >= 2 {
 		reason += fmt.Sprintf("; with %g%% confidence, the bug is at least %g times rarer", o.Confidence, times)
 	}
-	if times := math.Floor(o.shown(o.aimed.Before, o.aimed.Runs)); o.demand().restsOnAim && times >= 2 {
+	if times := math.Floor(o.provenFactor(o.aimed.Before, o.aimed.Runs)); o.demand().usesAimedRuns && times >= 2 {
 		reason += fmt.Sprintf("; with %g%% confidence, aimed runs fail at least %g times less often",
 			o.Confidence, times)
 	}
 	minutes := 1.2 * o.took.Minutes() * float64(needed) / float64(max(runs, 1))
 	advice = fmt.Sprintf("use --for %.0fm", math.Ceil(minutes))
 	const fewFailures = 5
-	if o.before.Failed < fewFailures && !o.demand().restsOnAim {
+	if o.before.Failed < fewFailures && !o.demand().usesAimedRuns {
 		advice += "; a better measurement of the rate, with --before COMMIT, saves most of these runs"
 	}
 	return reason, advice

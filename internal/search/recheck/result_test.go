@@ -78,10 +78,10 @@ func TestOnlyEnoughCleanRunsWithoutCaveatsShowAFix(t *testing.T) {
 
 func TestAFixIsNotConfirmedUntilTheRunsWithLongDelaysFinish(t *testing.T) {
 	o := observed{Standard: usual, before: settings.Rate{Failed: 10, Runs: 100}, search: passing(585)}
-	o.long.Incomplete = true
+	o.longDelays.Incomplete = true
 	require.Regexp(t, `^cannot tell\n.* long delays .*\n.* --for`, o.result().String())
 	hanging := o
-	hanging.long = challenged{hangsAgain: true}
+	hanging.longDelays = longDelayResult{hangsAgain: true}
 	require.Regexp(t, `^cannot tell\n.* the deadlock returns`, hanging.result().String())
 }
 
@@ -120,7 +120,7 @@ func TestSpareRunsLookForARarerBugElsewhere(t *testing.T) {
 
 func TestVerdictNamesAWaitThatTheFixMayHaveAdded(t *testing.T) {
 	o := observed{Standard: usual, before: settings.Rate{Failed: 10, Runs: 100}, search: passing(585)}
-	o.long.Runs, o.long.Slower = 300, 10*time.Millisecond
+	o.longDelays.Runs, o.longDelays.Slower = 300, 10*time.Millisecond
 	require.Contains(t, o.result().String(), "waits 10ms longer")
 }
 

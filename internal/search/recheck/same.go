@@ -24,7 +24,7 @@ var (
 func resembles(p gotest.Package, recorded, f explore.Failure) bool {
 	// Unplaced returns an identity without source positions. Its Waits names the functions in which goroutines wait,
 	// Phrases has the words of the whole message, and Form has the first words without values.
-	a, b := verdict.Unplaced(p, &recorded), verdict.Unplaced(p, &f)
+	a, b := verdict.WithoutLine(p, &recorded), verdict.WithoutLine(p, &f)
 	a.Waits, a.Phrases = b.Waits, b.Phrases
 	equalWithout := func(part *regexp.Regexp) bool {
 		return part.ReplaceAllString(recorded.Key, "") == part.ReplaceAllString(f.Key, "")
@@ -45,7 +45,7 @@ func (s *session) sought() (forms []explore.Failure) {
 	}
 	if s.Seen == nil || !run.HasGuessedKey(s.File) {
 		recorded := *verdict.CauseOf(s.File)
-		recorded.Key = s.moved(recorded.Key)
+		recorded.Key = s.currentKey(recorded.Key)
 		forms = append(forms, recorded)
 	}
 	return forms
@@ -61,7 +61,7 @@ func (s *session) isWanted(f explore.Failure) bool {
 func (s *session) isRecorded(f explore.Failure) bool {
 	return s.stored.Failure != nil && s.stored.MayBe(&f, nil) ||
 		slices.ContainsFunc(s.sought(), func(recorded explore.Failure) bool {
-			return recorded.Key == f.Key && verdict.Unplaced(s.pkg, &recorded).Agrees(verdict.Unplaced(s.pkg, &f))
+			return recorded.Key == f.Key && verdict.WithoutLine(s.pkg, &recorded).Agrees(verdict.WithoutLine(s.pkg, &f))
 		})
 }
 
@@ -72,7 +72,7 @@ func (s *session) isVariant(f *explore.Failure) bool {
 	if f == nil || s.stored.Failure == nil || s.stored.Guessed || s.isRecorded(*f) {
 		return false
 	}
-	return !s.hasMessage(f) || verdict.Unplaced(s.pkg, f).Waits != verdict.Unplaced(s.pkg, s.stored.Failure).Waits
+	return !s.hasMessage(f) || verdict.WithoutLine(s.pkg, f).Waits != verdict.WithoutLine(s.pkg, s.stored.Failure).Waits
 }
 
 // hasMessage reports whether a failure's message has the same words as the recorded message, apart from its values, or

@@ -78,7 +78,7 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 		return nil, err
 	}
 	m.scratch = s.scratch
-	if err := m.watch(replace, s.locate(module)); err != nil {
+	if err := m.addProbes(replace, s.locate(module)); err != nil {
 		return nil, err
 	}
 	if s.Source != "" {
@@ -196,7 +196,7 @@ func (m *simulation) run(ctx context.Context, out string, flags ...string) (*rep
 			return process
 		},
 	})
-	if sourcetree.Unjudged(failed) {
+	if sourcetree.IsInconclusive(failed) {
 		return nil, fmt.Errorf("the test cannot run: %w", failed)
 	} else if failed != nil {
 		failed = fmt.Errorf("the test fails: %w: %s", failed, strings.TrimSpace(output))

@@ -60,7 +60,7 @@ func (v *Verification) roundLength() int { return max(v.SearchRuns, minRound) }
 // Measure sets Before to the failure rate of the code in the working directory. That directory must be a disposable
 // copy of the code without the fix, beside the folder scratch.
 func (v *Verification) Measure(ctx context.Context, scratch string) error {
-	s, err := v.open(ctx, scratch, linesOf(v.File), true)
+	s, err := v.open(ctx, scratch, trackerOf(v.File), true)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 		found := explore.FileFailure{Key: a.Found.Key, Invariant: a.Found.Invariant}
 		v.File.Config = settings.Config{Lines: evidence.Lines(found, s.module, "")}.AddTo(v.File.Config)
 	}
-	if lines := linesOf(v.File); len(lines.hashes) == 0 {
+	if lines := trackerOf(v.File); len(lines.hashes) == 0 {
 		lines.locate(s.module)
 		hashes := evidence.CheckHashes(s.module, lines.foundChecks())
 		v.File.Config = settings.Config{CheckHashes: hashes}.AddTo(v.File.Config)
@@ -94,7 +94,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 // Run replays the failure, and then searches. It writes its files to the folder scratch. An error means that the test
 // does not build, that Check is not a line of the test, or that ctx has ended.
 func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) {
-	lines := linesOf(v.File)
+	lines := trackerOf(v.File)
 	lines.replacement, v.isAimed = v.Check, settings.Read(v.File.Config).Provocation.IsKnown()
 	v.waits = &waitJudge{before: v.unfixed}
 	s, err := v.open(ctx, scratch, lines, false)
@@ -108,12 +108,12 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	}
 	e := observed{Standard: v.Standard, before: v.Before, replay: s.withMissingSubtest(ctx, s.replayFile(ctx))}
 	e.replay.Caveats = e.replay.Caveats.Plus(s.removedChecks())
-	plain, isLoop := s.subject.(*looped) // looped: the failure was seen only in a loop of plain go test
+	plain, isLoop := s.subject.(*loopedTest) // looped: the failure was seen only in a loop of plain go test
 	e.isLoop = isLoop
 	if e.replay.Found == nil && e.replay.Problem == nil && len(s.removed) == 0 {
 		if isLoop && !v.isMeasured {
 			fmt.Fprintln(v.Progress, "measuring the rate of the binary that has failed")
-			e.before, e.unrated = plain.control(ctx, v.For/4)
+			e.before, e.unrated = plain.measureUnfixed(ctx, v.For/4)
 		}
 		v.search(ctx, s, &e)
 	}
@@ -189,7 +189,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	}
 	// isOpen reports whether further runs can still change the verdict.
 	isOpen := func() bool {
-		return !isDone(e.search) && e.search.Problem == nil && e.before.IsKnown() && !e.long.Broken
+		return !isDone(e.search) && e.search.Problem == nil && e.before.IsKnown() && !e.longDelays.Broken
 	}
 	// The long delays need few runs, so they do not wait for all fresh runs of a rare failure.
 	fresh(v.Seed, "search", min(e.demand().fresh, max(unratedRuns, v.roundLength())), time.Until(until))
@@ -200,7 +200,7 @@ func (v *Verification) search(ctx context.Context, s *session, e *observed) {
 	e.took = time.Since(began)
 	if test, ok := s.subject.(goTest); ok && isOpen() {
 		var broken Answer
-		e.long, broken = test.challenge(ctx, aims, until)
+		e.longDelays, broken = test.challenge(ctx, aims, until)
 		e.search = e.search.plus(broken)
 	}
 	if resumed := time.Now(); isOpen() && time.Until(until) > v.For/20 {

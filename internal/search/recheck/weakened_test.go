@@ -48,14 +48,14 @@ func TestAWeakenedCheckIsNoFix(t *testing.T) {
 	file := explore.File{Failure: explore.FileFailure{Key: "a_test.go:10"}}
 	file.Config = settings.Config{Lines: evidence.Lines(file.Failure, module, module)}.AddTo(nil)
 	// First follow the lines of a failure file that has no hashes of its checks.
-	earlier := linesOf(file)
+	earlier := trackerOf(file)
 	earlier.locate(module)
 	require.Contains(t, earlier.gapsSince(settings.TestFiles{}).Lines()[0], "--before")
 
 	file.Config = settings.Config{CheckHashes: evidence.CheckHashes(module, earlier.lines)}.AddTo(file.Config)
 	require.Equal(t, "4b463c41 3752b1e5", file.Config["check v2 hashes"], "stored files have these hashes")
 	verdict := func(replacement settings.Line) Status {
-		lines := linesOf(file)
+		lines := trackerOf(file)
 		lines.replacement = replacement
 		lines.locate(module)
 		// This is the status after a search that has found no failure, and whose runs have reached all watched lines.

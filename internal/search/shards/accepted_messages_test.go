@@ -11,7 +11,7 @@ func TestAMergeCountsTheMessagesOfAnAcceptedFailureByShard(t *testing.T) {
 		return candidate{Failure: Failure{Accepted: "known", Summary: summary, Report: summary, Runs: runs}}
 	}
 	var m Merged
-	m.addSeen("a", []candidate{sales("1 sales", 5), sales("3 sales", 2)}, nil)
+	m.addFinding("a", []candidate{sales("1 sales", 5), sales("3 sales", 2)}, nil)
 	require.Regexp(t, `5 runs: 1 sales\n.* 2 runs: 3 sales\n`, m.Findings[0].Report)
 }
 

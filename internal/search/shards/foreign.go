@@ -14,8 +14,8 @@ func errForeign(path string) error {
 	return fmt.Errorf("%s would be replaced, and windtunnel has not written it: move it, or choose another --out", path)
 }
 
-// checkPage returns an error if a folder has a report.html that no search or merge has written.
-func checkPage(folder string) error {
+// checkNoForeignReport returns an error if a folder has a report.html that no search or merge has written.
+func checkNoForeignReport(folder string) error {
 	const maxHead, title = 4096, "· windtunnel</title>"
 	path := filepath.Join(folder, pageFile)
 	if _, err := os.Lstat(path); err != nil {
@@ -40,7 +40,7 @@ func CheckCoverage(folder string) error {
 		_, err := os.Lstat(filepath.Join(folder, filepath.Join(names...)))
 		return err == nil
 	}
-	if folder != "" && exists(profileFile) && !IsFolder(folder) && !exists(recordFolder, mergedFile) {
+	if folder != "" && exists(profileFile) && !IsShardFolder(folder) && !exists(recordFolder, mergedFile) {
 		return errForeign(filepath.Join(folder, profileFile))
 	}
 	return nil

@@ -72,7 +72,7 @@ func (m *Merged) addHistory(previous Merged) {
 		}
 		f.Last = m.encounter(*f, night)
 		// Since is the ID of the Call that has first found the bug, so the finding is new in this merge.
-		if m.has(f.Since) {
+		if m.hasCall(f.Since) {
 			f.First, f.Before = f.Last, commitBefore(earlier, f.Last.Commit)
 		}
 	}
@@ -88,7 +88,7 @@ func (m *Merged) night() triage.Night {
 	if revisions := m.revisions(); len(revisions) == 1 {
 		n.Revision = revisions[0]
 	}
-	calls, late := counted(m.Calls), 0
+	calls, late := firstCalls(m.Calls), 0
 	for _, c := range calls {
 		if !c.Started.IsZero() && (n.Started.IsZero() || c.Started.Before(n.Started)) {
 			n.Started = c.Started
@@ -107,15 +107,15 @@ func (m *Merged) night() triage.Night {
 	before := m.Earlier.goals()
 	for g, reached := range m.Tally.goals() {
 		n.Goals.Total++
-		n.Goals.Count += rank(reached)
-		n.FirstReached += rank(reached && !before[g])
+		n.Goals.Count += oneIf(reached)
+		n.FirstReached += oneIf(reached && !before[g])
 	}
 	return n
 }
 
 // revisions returns the distinct git revisions that the shards ran on.
 func (m *Merged) revisions() (all []triage.Revision) {
-	for _, c := range counted(m.Calls) {
+	for _, c := range firstCalls(m.Calls) {
 		if !slices.Contains(all, c.Revision) {
 			all = append(all, c.Revision)
 		}

@@ -51,11 +51,11 @@ func (m Merge) Read() (*Merged, error) {
 			shards, failures, unreadable = append(shards, s), append(failures, found...), append(unreadable, damaged...)
 		}
 	}
-	if IsFolder(m.Out) {
+	if IsShardFolder(m.Out) {
 		return nil, fmt.Errorf("a search has written to %s: merge into a folder of its own", m.Out)
 	}
 	previous, err := m.previous(shards)
-	if err = errors.Join(err, checkPage(m.Out)); err != nil {
+	if err = errors.Join(err, checkNoForeignReport(m.Out)); err != nil {
 		return nil, err
 	}
 	for i := range shards {
@@ -91,7 +91,7 @@ func (s shard) candidates() (all []candidate, damaged []string) {
 			path := filepath.Join(s.folder, f.File)
 			file, err := explore.ReadFile(path)
 			if err == nil {
-				c.path, c.size = path, []int{0, len(file.Choices), rank(file.ShrunkFrom == 0), int(file.Steps)}
+				c.path, c.size = path, []int{0, len(file.Choices), oneIf(file.ShrunkFrom == 0), int(file.Steps)}
 			} else {
 				damaged = append(damaged, err.Error())
 			}
@@ -122,8 +122,8 @@ func (m Merge) previous(shards []shard) (Merged, error) {
 	var kept []Finding
 	for _, f := range last.Findings {
 		if f.File != "" {
-			f.source = filepath.Join(last.folder, f.File)
-			if _, err := os.Stat(f.source); errors.Is(err, fs.ErrNotExist) {
+			f.sourcePath = filepath.Join(last.folder, f.File)
+			if _, err := os.Stat(f.sourcePath); errors.Is(err, fs.ErrNotExist) {
 				continue
 			}
 		}
@@ -156,7 +156,7 @@ func (m Merge) Write(merged *Merged) error {
 	}
 	// A damaged corpus or profile in one shard must not keep the findings from being written.
 	failed := errors.Join(planner.MergeFolders(m.Out, m.sorted()), merged.mergeProfiles(m.sorted()),
-		outfile.Fill(merged.Page(), merged.html))
+		outfile.WriteWith(merged.Page(), merged.html))
 	text, err := encode(merged)
 	if err == nil {
 		err = writeRecord(m.Out, mergedFile, text)
@@ -178,8 +178,8 @@ func (m Merge) Write(merged *Merged) error {
 // .ci/open-issues.
 func (m *Merged) writeFinding(f Finding) error {
 	path := filepath.Join(m.folder, f.ID)
-	if f.source != "" {
-		if err := copyFailure(f.source, path); err != nil {
+	if f.sourcePath != "" {
+		if err := copyFailure(f.sourcePath, path); err != nil {
 			return err
 		}
 	}

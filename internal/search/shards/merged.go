@@ -71,8 +71,8 @@ type Finding struct {
 	Seen []Sighting `json:"seen,omitempty"` // empty if no shard of this merge has met the finding
 	History
 
-	source string // the path of its failure file before the merge
-	seenBy string // the call that has its simplest failure
+	sourcePath string // the path of its failure file before the merge
+	seenBy     string // the call that has its simplest failure
 }
 
 // Sighting says where a finding was seen.
@@ -128,8 +128,8 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 			passed[file] = cmp.Or(passed[file], s.ID)
 		}
 	}
-	m.Missing = missing(m.Calls)
-	if !slices.ContainsFunc(previous.Calls, func(c Call) bool { return m.has(c.ID) }) {
+	m.Missing = missingShards(m.Calls)
+	if !slices.ContainsFunc(previous.Calls, func(c Call) bool { return m.hasCall(c.ID) }) {
 		m.Number, m.Earlier = previous.Number+1, sum(previous.Earlier, previous.Tally)
 	}
 	seen := groupFailures(failures, previous.Findings)
@@ -142,7 +142,7 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 	for _, old := range previous.Findings {
 		switch {
 		case seen[old.ID] != nil:
-		case !old.Status.ended() && slices.ContainsFunc(failures, func(f candidate) bool { return f.renames(old) }):
+		case !old.Status.isGoneOrStale() && slices.ContainsFunc(failures, func(f candidate) bool { return f.renames(old) }):
 			// The replay of old's file now fails under another key. After an upgrade, old thus has the same key as
 			// another finding. Both stay known until their own files pass.
 			old.Status, old.Seen, old.Runs = Known, nil, 0
@@ -152,11 +152,11 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		}
 	}
 	for id, same := range seen {
-		m.addSeen(id, same, previous.Findings)
+		m.addFinding(id, same, previous.Findings)
 	}
 	for i, f := range m.Findings {
 		m.Findings[i].Reason = cmp.Or(accepted[f.ID], f.Accepted)
-		if m.Findings[i].Reason != "" && !f.Status.ended() {
+		if m.Findings[i].Reason != "" && !f.Status.isGoneOrStale() {
 			m.Findings[i].Status = Accepted
 		}
 	}
@@ -172,34 +172,34 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 func compareShards(a, b shard) int {
 	return cmp.Or(
 		cmp.Compare(a.Search.String(), b.Search.String()), a.Shard.others-b.Shard.others, a.Shard.index-b.Shard.index,
-		rank(!a.Done)-rank(!b.Done), rank(a.Error != "")-rank(b.Error != ""), b.Tally.Runs()-a.Tally.Runs(),
+		oneIf(!a.Done)-oneIf(!b.Done), oneIf(a.Error != "")-oneIf(b.Error != ""), b.Tally.Runs()-a.Tally.Runs(),
 		cmp.Compare(a.ID, b.ID),
 	)
 }
 
-// rank returns 1 for true and 0 for false, for sorting and counting.
-func rank(later bool) int {
+// oneIf returns 1 for true and 0 for false, for sorting and counting.
+func oneIf(later bool) int {
 	if later {
 		return 1
 	}
 	return 0
 }
 
-func (m *Merged) has(call string) bool {
+func (m *Merged) hasCall(call string) bool {
 	return slices.ContainsFunc(m.Calls, func(c Call) bool { return c.ID == call })
 }
 
-// counted keeps only the first call of each shard, because a repeated call has the same runs. calls must be sorted.
-func counted(calls []Call) []Call {
+// firstCalls keeps only the first call of each shard, because a repeated call has the same runs. calls must be sorted.
+func firstCalls(calls []Call) []Call {
 	return slices.CompactFunc(slices.Clone(calls), func(a, b Call) bool {
 		return a.Search == b.Search && a.Shard == b.Shard
 	})
 }
 
-// missing describes the shards that have no call, or none that has finished. calls are sorted.
-func missing(calls []Call) []string {
+// missingShards describes the shards that have no call, or none that has finished. calls are sorted.
+func missingShards(calls []Call) []string {
 	var lines []string
-	for rest := counted(calls); len(rest) > 0; {
+	for rest := firstCalls(calls); len(rest) > 0; {
 		first, present, lists := rest[0], map[int]bool{}, map[string]bool{}
 		for len(rest) > 0 && rest[0].Search == first.Search && rest[0].Shard.others == first.Shard.others {
 			c := rest[0]
@@ -287,14 +287,14 @@ func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 	return ids
 }
 
-// addSeen adds a finding for the failures in same, which must begin with the simplest failure.
-func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
-	f := Finding{ID: id, Status: Known, Since: same[0].call.ID, Failure: same[0].Failure, source: same[0].path}
+// addFinding adds a finding for the failures in same, which must begin with the simplest failure.
+func (m *Merged) addFinding(id string, same []candidate, previous []Finding) {
+	f := Finding{ID: id, Status: Known, Since: same[0].call.ID, Failure: same[0].Failure, sourcePath: same[0].path}
 	f.Runs, f.Also, f.File, f.seenBy = 0, nil, "", same[0].call.ID
-	if f.source != "" {
+	if f.sourcePath != "" {
 		f.File = id + ".json"
 	}
-	calls, where := counted(m.Calls), map[string][]Shard{}
+	calls, where := firstCalls(m.Calls), map[string][]Shard{}
 	for _, one := range same {
 		if slices.ContainsFunc(calls, func(c Call) bool { return c.ID == one.call.ID }) {
 			f.Runs += one.Runs
@@ -320,11 +320,11 @@ func (m *Merged) addSeen(id string, same []candidate, previous []Finding) {
 		}
 		f.Seen = append(f.Seen, seen)
 	}
-	at := slices.IndexFunc(previous, func(old Finding) bool { return old.ID == id && !old.Status.ended() })
+	at := slices.IndexFunc(previous, func(old Finding) bool { return old.ID == id && !old.Status.isGoneOrStale() })
 	if at >= 0 {
 		f.Since = previous[at].Since
 	}
-	if m.has(f.Since) {
+	if m.hasCall(f.Since) {
 		f.Status = New
 	}
 	m.Findings = append(m.Findings, f)
@@ -338,9 +338,9 @@ func (m *Merged) addUnseen(f Finding, passedIn string, shards []shard) {
 	}
 	f.Seen, f.Runs = nil, 0
 	switch call, why := staleIn(shards, f); {
-	case f.Status.ended() && !m.has(f.Since):
+	case f.Status.isGoneOrStale() && !m.hasCall(f.Since):
 		return
-	case f.Status.ended():
+	case f.Status.isGoneOrStale():
 	case why != "":
 		f.Status, f.Since, f.WhyStale = Stale, call, why
 	case passedIn != "":
@@ -355,14 +355,14 @@ func (m *Merged) addUnseen(f Finding, passedIn string, shards []shard) {
 func (m *Merged) Count(status Status) int {
 	n := 0
 	for _, f := range m.Findings {
-		n += rank(f.Status == status)
+		n += oneIf(f.Status == status)
 	}
 	return n
 }
 
 // problems returns what has prevented a verdict in the shards that ran, and why the others could not run.
 func (m *Merged) problems() (undecided, notStarted []string) {
-	for _, c := range counted(m.Calls) {
+	for _, c := range firstCalls(m.Calls) {
 		if c.Error != "" {
 			notStarted = append(notStarted, fmt.Sprintf("shard %v could not run: %s", c.Shard, c.Error))
 		}

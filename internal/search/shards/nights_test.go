@@ -143,6 +143,6 @@ func TestShardsWithDifferentListsOfTestsAreIncomplete(t *testing.T) {
 	a.Tests = hashOfTests([]string{"TestA", "TestB"})
 	for list, want := range map[string]int{a.Tests: 0, "": 0, hashOfTests([]string{"TestB"}): 1} {
 		b.Tests = list
-		require.Len(t, missing([]Call{a, b}), want)
+		require.Len(t, missingShards([]Call{a, b}), want)
 	}
 }

@@ -26,7 +26,7 @@ func (m *Merged) html(out io.Writer) error { return m.page().Write(out) }
 func (m *Merged) page() triage.Page {
 	undecided, notStarted := m.problems()
 	p := triage.Page{
-		Revisions: m.revisions(), Shards: len(counted(m.Calls)), Missing: m.Missing,
+		Revisions: m.revisions(), Shards: len(firstCalls(m.Calls)), Missing: m.Missing,
 		Problems: slices.Concat(notStarted, undecided), Properties: m.properties(), Gaps: m.gaps(), Packages: m.Code,
 		Nights: m.Nights,
 	}
@@ -61,9 +61,9 @@ func (m *Merged) pageFinding(f Finding) triage.Finding {
 	if f.Reason != "" {
 		shown.Notes = append(shown.Notes, "accepted: "+f.Reason)
 	}
-	if f.source != "" && f.Race == nil {
+	if f.sourcePath != "" && f.Race == nil {
 		// Beside replaces the extension of a failure file.
-		shown.DiagramPath, shown.DiagramName = findings.Beside(f.source, ".html"), findings.Beside(f.File, ".html")
+		shown.DiagramPath, shown.DiagramName = findings.Beside(f.sourcePath, ".html"), findings.Beside(f.File, ".html")
 	}
 	return shown
 }
@@ -106,7 +106,7 @@ func pageTest(name string, c Counts) triage.Test {
 	test := triage.Test{Name: name, Runs: c.Runs, Orders: c.Orders, NotSearched: c.NotSearched}
 	for _, times := range c.States {
 		test.States.Total++
-		test.States.Count += rank(times > 0) // rank converts a bool to 0 or 1
+		test.States.Count += oneIf(times > 0) // rank converts a bool to 0 or 1
 	}
 	for _, kind := range slices.Sorted(maps.Keys(c.Faults)) {
 		effective := triage.Fraction{Count: int(c.Faults[kind].Effective), Total: int(c.Faults[kind].Injected)}

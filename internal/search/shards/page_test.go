@@ -144,7 +144,7 @@ func TestAnUnshardedSearchHasAReportWithItsOwnHistory(t *testing.T) {
 		r, err := Begin(folder, Search{Command: "test", Base: base}, Shard{})
 		require.NoError(t, err)
 		require.NoFileExists(t, filepath.Join(folder, pageFile), "a search that is killed leaves no earlier page")
-		r.Saw(explore.Ran{Scenario: sampleBugs[0].test})
+		r.CountRun(explore.Ran{Scenario: sampleBugs[0].test})
 		r.SetNovelty(planner.Novelty{New: []int{1, 1, 1, 1, 1, 1, 20, 3}})
 		run(r)
 		_, err = r.Finish(findings.Report{}, true, nil)
@@ -200,7 +200,7 @@ func TestRecordsOfRevision2AreRead(t *testing.T) {
 		_, err := readRecord(s.folder, searchFile, &s.Record)
 		require.NoError(t, err)
 		s.Shard = Shard{}
-		require.NoError(t, writeSinglePage(s, s.Started))
+		require.NoError(t, writeUnshardedReport(s, s.Started))
 		require.NoError(t, os.CopyFS(sample+"/shard", os.DirFS(s.folder)))
 		for _, pattern := range []string{"/*.html", "/*.txt", "/*.out", "/shard/*.html", "/shard/*.out"} {
 			paths, _ := filepath.Glob(sample + pattern)
@@ -223,7 +223,7 @@ func TestRecordsOfRevision2AreRead(t *testing.T) {
 
 // The sample has the record of a shard with a run that failed but did not fail again, and the record of its merge.
 func TestRecordsOfRevision5KeepTheirAccounts(t *testing.T) {
-	want := account.Account{Started: 95999, Passed: 95999}.Plus(account.OfAside(account.NotRepeated, 1))
+	want := account.Account{Started: 95999, Passed: 95999}.Plus(account.OfSetAside(account.NotRepeated, 1))
 	want.AddGap("races on plain variables", "--race")
 	sample := filepath.Join(cmp.Or(need.Record(), "testdata"), "revision5")
 	if need.Record() != "" {

@@ -38,12 +38,13 @@ func (m *Merged) mergeProfiles(folders []string) error {
 	if len(p.counts) == 0 {
 		return failed
 	}
-	m.setCode(p.packages())
+	m.setCoverage(p.packages())
 	return errors.Join(failed, outfile.Write(filepath.Join(m.folder, summedProfileFile), p.encode()))
 }
 
-// setCode sets the code coverage of this merge (Merged.Code), and of its entry in Merged.Nights, the history of merges.
-func (m *Merged) setCode(packages []triage.Package) {
+// setCoverage sets the code coverage of this merge (Merged.Code), and of its entry in Merged.Nights, the history of
+// merges.
+func (m *Merged) setCoverage(packages []triage.Package) {
 	var all triage.Fraction
 	for _, p := range packages {
 		all.Count, all.Total = all.Count+p.Statements.Count, all.Total+p.Statements.Total
@@ -57,7 +58,7 @@ func sumProfiles(folders []string) (profile, error) {
 	counts, mode := map[block]int{}, ""
 	for _, folder := range folders {
 		file := filepath.Join(folder, profileFile)
-		if !IsFolder(folder) {
+		if !IsShardFolder(folder) {
 			continue
 		}
 		profiles, err := cover.ParseProfiles(file)
@@ -84,7 +85,7 @@ func (p profile) packages() (all []triage.Package) {
 	for b, count := range p.counts {
 		sum := statements[path.Dir(b.file)]
 		// rank converts a bool to 0 or 1.
-		sum.Count, sum.Total = sum.Count+b.NumStmt*rank(count > 0), sum.Total+b.NumStmt
+		sum.Count, sum.Total = sum.Count+b.NumStmt*oneIf(count > 0), sum.Total+b.NumStmt
 		statements[path.Dir(b.file)] = sum
 	}
 	for name, sum := range statements {

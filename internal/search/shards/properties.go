@@ -22,7 +22,7 @@ func (m *Merged) properties() []triage.Property {
 	for _, c := range counts {
 		if name, ok := c.Undecided(); ok {
 			undecided[name] += c.Held
-		} else if !c.BrokenCheck() && !c.IsPlaceholder(counts) {
+		} else if !c.IsBrokenCheck() && !c.IsPlaceholder(counts) {
 			all = append(all, judgeAssertion(c, m.Tally.Runs()))
 		}
 	}
@@ -44,13 +44,13 @@ func (m *Merged) properties() []triage.Property {
 		})
 	}
 	for _, c := range counts {
-		if c.BrokenCheck() {
+		if c.IsBrokenCheck() {
 			annotate(c.Name, func(p *triage.Property) { p.Result, p.Detail = triage.Failed, failedIn(c.Failed) })
 		}
 	}
 	failed := map[string]int{}
 	for _, f := range m.Findings {
-		if f.Cause.Invariant && !f.Status.ended() {
+		if f.Cause.Invariant && !f.Status.isGoneOrStale() {
 			failed[f.Cause.Key] += f.Runs
 			annotate(f.Cause.Key, func(p *triage.Property) {
 				p.Result, p.Detail, p.Findings = triage.Failed, failedIn(failed[p.Name]), append(p.Findings, f.ID)

@@ -132,8 +132,8 @@ func (r *Record) validate() error {
 // isName reports whether name is a plain file name, without a folder.
 func isName(name string) bool { return filepath.IsLocal(name) && filepath.Base(name) == name }
 
-// IsFolder reports whether a search writes to a folder.
-func IsFolder(folder string) bool {
+// IsShardFolder reports whether a search writes to a folder.
+func IsShardFolder(folder string) bool {
 	_, err := os.Stat(filepath.Join(folder, recordFolder, searchFile))
 	return err == nil
 }

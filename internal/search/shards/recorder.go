@@ -42,7 +42,7 @@ type Recorder struct {
 // Begin replaces the record of a folder by the record of a new Call, which is one execution of the shard. The old
 // record's counts are added to Earlier, unless the new call repeats the same search and shard. Call Finish at the end.
 func Begin(folder string, search Search, shard Shard) (*Recorder, error) {
-	if err := checkPage(folder); err != nil {
+	if err := checkNoForeignReport(folder); err != nil {
 		return nil, err
 	}
 	var before Record
@@ -187,8 +187,8 @@ func (r *Recorder) SetNovelty(novelty planner.Novelty) {
 	r.update(func(record *Record) { record.LateFeatures = &late })
 }
 
-// Saw counts a run.
-func (r *Recorder) Saw(ran explore.Ran) {
+// CountRun counts a run.
+func (r *Recorder) CountRun(ran explore.Ran) {
 	r.update(func(record *Record) {
 		record.Tally.addCounts(ran.Scenario, CountsOf(ran.Outcome))
 		record.Tally.addChecks(ran.Outcome)
@@ -288,7 +288,7 @@ func (r *Recorder) Finish(report findings.Report, done bool, failed error) (Tall
 	}
 	err := r.Save()
 	if err == nil && r.record.Shard.Count() == 1 {
-		err = writeSinglePage(shard{r.record, r.folder}, r.started)
+		err = writeUnshardedReport(shard{r.record, r.folder}, r.started)
 	}
 	return sum(r.record.Earlier, r.record.Tally), err
 }

@@ -73,7 +73,7 @@ func (f Finding) note() string {
 func (m *Merged) totals() []string {
 	// m.Calls has a record for each search command that a shard has run, and m.Earlier the sum of all earlier merges.
 	runs := fmt.Sprintf("%s in %s",
-		describeRuns(m.Tally.Runs(), m.Tally.orders()), textfmt.Plural(len(counted(m.Calls)), "shard"))
+		describeRuns(m.Tally.Runs(), m.Tally.orders()), textfmt.Plural(len(firstCalls(m.Calls)), "shard"))
 	if earlier := m.Earlier.Runs(); earlier > 0 {
 		runs += fmt.Sprintf(", %d with earlier merges", m.Tally.Runs()+earlier)
 	}

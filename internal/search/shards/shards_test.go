@@ -103,7 +103,7 @@ func TestCountsAddUpOverSearchesButARepeatedSearchCountsOnce(t *testing.T) {
 	call := func(base uint64) Tally {
 		r, err := Begin(folder, Search{Command: "test", Base: base}, Shard{})
 		require.NoError(t, err)
-		r.Saw(explore.Ran{Scenario: "a", Outcome: explore.Outcome{
+		r.CountRun(explore.Ran{Scenario: "a", Outcome: explore.Outcome{
 			Reached: []explore.Count{{Name: "led", Times: 2}},
 			// Biting counts the injections that have had an effect.
 			Faults: []explore.Fault{{Kind: "cut", Injected: 3, Biting: 1}},
@@ -133,7 +133,7 @@ func largeShard(b *testing.B, folder string, shard Shard) {
 			ran.Outcome.Reached = append(ran.Outcome.Reached, explore.Count{Name: fmt.Sprint("a state ", j), Times: 1})
 			ran.Outcome.Faults = append(ran.Outcome.Faults, explore.Fault{Kind: fmt.Sprint("fault ", j), Injected: 1})
 		}
-		r.Saw(ran)
+		r.CountRun(ran)
 		if i < 20 {
 			ran.Outcome.Failure = &explore.Failure{Key: fmt.Sprint("invariant ", i), Invariant: true}
 			file := explore.NewFile(ran.Scenario, "random", 1, ran.Outcome, explore.Choices{"a 1": 2})

@@ -24,9 +24,9 @@ func (s *single) validate() error {
 	return nil
 }
 
-// writeSinglePage writes the HTML report of a search without shards, and the record with which the next search in its
-// folder is compared.
-func writeSinglePage(s shard, started time.Time) error {
+// writeUnshardedReport writes the HTML report of a search without shards, and the record with which the next search in
+// its folder is compared.
+func writeUnshardedReport(s shard, started time.Time) error {
 	previous, err := previousSingle(s.folder)
 	if err != nil {
 		return err
@@ -36,8 +36,8 @@ func writeSinglePage(s shard, started time.Time) error {
 	m.Missing, m.folder = append(m.Missing, damaged...), s.folder
 	m.addHistory(previous)
 	for i, f := range m.Findings {
-		if f.source != "" {
-			m.Findings[i].File = filepath.Base(f.source)
+		if f.sourcePath != "" {
+			m.Findings[i].File = filepath.Base(f.sourcePath)
 		}
 	}
 	var failed error
@@ -47,13 +47,13 @@ func writeSinglePage(s shard, started time.Time) error {
 		info.ModTime().After(started.Add(-timestampResolution)) {
 		var p profile
 		p, failed = sumProfiles([]string{s.folder})
-		m.setCode(p.packages())
+		m.setCoverage(p.packages())
 	}
 	text, err := encode(&m)
 	if err == nil {
 		err = writeRecord(s.folder, singleFile, text)
 	}
-	return errors.Join(failed, err, outfile.Fill(m.Page(), m.html))
+	return errors.Join(failed, err, outfile.WriteWith(m.Page(), m.html))
 }
 
 // previousSingle returns the newest record in a folder: the record of its last search, or of a merge of shards that was
@@ -74,11 +74,11 @@ func previousSingle(folder string) (Merged, error) {
 	}
 	for i, f := range last.Findings {
 		if f.File != "" {
-			last.Findings[i].source = filepath.Join(folder, f.File)
+			last.Findings[i].sourcePath = filepath.Join(folder, f.File)
 		}
 	}
 	last.Findings = slices.DeleteFunc(last.Findings, func(f Finding) bool {
-		_, err := os.Stat(f.source)
+		_, err := os.Stat(f.sourcePath)
 		return f.File != "" && errors.Is(err, os.ErrNotExist)
 	})
 	return last, nil

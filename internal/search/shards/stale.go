@@ -8,8 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// ended reports whether a finding with this status is listed for the last time.
-func (s Status) ended() bool { return s == Gone || s == Stale }
+// isGoneOrStale reports whether a finding with this status is listed for the last time.
+func (s Status) isGoneOrStale() bool { return s == Gone || s == Stale }
 
 // staleIn returns the ID of a Call (one execution of a shard) that could not replay a finding as recorded, and the
 // reason. Both are empty if there is no such call.
@@ -42,7 +42,7 @@ func (s *shard) nameAsMerged(previous []Finding) {
 		return
 	}
 	for _, f := range previous {
-		switch name := replayed[runOf(f.source)]; {
+		switch name := replayed[runOf(f.sourcePath)]; {
 		case name == "":
 		case s.Stale[name] != "":
 			s.Stale[f.File] = s.Stale[name]

@@ -137,7 +137,7 @@ func addAssertion(list *[]assertions.Count, a assertions.Count) {
 // addChecks counts the conditions of a run that must eventually hold, and its checks without a verdict.
 func (t *Tally) addChecks(o explore.Outcome) {
 	for _, e := range o.Eventually {
-		addAssertion(&t.Checks, assertions.Count{Kind: "Eventually", Name: e.Name, Ran: true, Held: rank(e.Held > 0)})
+		addAssertion(&t.Checks, assertions.Count{Kind: "Eventually", Name: e.Name, Ran: true, Held: oneIf(e.Held > 0)})
 	}
 	for _, name := range o.Unknown {
 		addAssertion(&t.Checks, assertions.CountUndecided(name))

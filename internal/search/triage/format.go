@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// number formats n with commas between the thousands.
-func number(n int) string {
+// withCommas formats n with commas between the thousands.
+func withCommas(n int) string {
 	text := strconv.Itoa(n)
 	for at := len(text) - 3; at > 0 && text[at-1] != '-'; at -= 3 {
 		text = text[:at] + "," + text[at:]
@@ -20,14 +20,14 @@ func plural(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}
-	return number(n) + " " + many
+	return withCommas(n) + " " + many
 }
 
 // Runs returns a number of runs as "1,200 runs".
 func Runs(n int) string { return plural(n, "run", "runs") }
 
 // String returns the fraction as "3 of 1,200".
-func (f Fraction) String() string { return number(f.Count) + " of " + number(f.Total) }
+func (f Fraction) String() string { return withCommas(f.Count) + " of " + withCommas(f.Total) }
 
 // Value returns the fraction as a number from 0 to 100.
 func (f Fraction) Value() float64 { return 100 * float64(f.Count) / float64(max(f.Total, 1)) }

@@ -91,7 +91,7 @@ func newPlot(title string, nights []Night, s style, all ...series) plot {
 		top = axisTop(highest(nights, all, s))
 	}
 	for _, at := range []float64{0, 50, 100} {
-		p.Ticks = append(p.Ticks, tick{at, number(int(top * at / 100))})
+		p.Ticks = append(p.Ticks, tick{at, withCommas(int(top * at / 100))})
 	}
 	bases := make([]float64, len(nights))
 	for _, one := range all {

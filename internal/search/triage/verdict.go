@@ -24,7 +24,7 @@ func (p Page) Verdict() Verdict {
 		return applies
 	}
 	failed := add(night.New+night.Known > 0,
-		fmt.Sprintf("%s new and %s", number(night.New), plural(night.Known, "known finding", "known findings")))
+		fmt.Sprintf("%s new and %s", withCommas(night.New), plural(night.Known, "known finding", "known findings")))
 	missing := add(len(p.Missing) > 0, "shards are missing or did not finish")
 	undecided := add(len(p.Problems) > 0, plural(len(p.Problems), "problem prevents", "problems prevent")+" a verdict")
 	idle := add(night.Runs+night.Orders == 0, "there was no run") // Orders counts the runs of windtunnel races

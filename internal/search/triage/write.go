@@ -25,7 +25,7 @@ var (
 // parse parses the HTML template of a page together with raceTemplate, which the page may call to draw a Race.
 func parse(page string) (*template.Template, error) {
 	return template.New("page").Funcs(template.FuncMap{
-		"number": number, "plural": plural, "clip": clip, "short": withoutPackagePath,
+		"number": withCommas, "plural": plural, "clip": clip, "short": withoutPackagePath,
 		"lanes": lanesOf, "essential": essential,
 	}).Parse(raceTemplate + page)
 }

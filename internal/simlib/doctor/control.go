@@ -18,7 +18,7 @@ const controlSeeds = 4
 // controlCryptoRand tests whether crypto/rand is why the runs of one seed, whose results are in r, differ. It repeats
 // the seed in a new process in which crypto/rand is seeded, and adds the evidence to d.
 func (c Case) controlCryptoRand(ctx context.Context, r *repeated, d *Diagnosis) error {
-	if r.carriesOver() || !r.differsWithinProcess() {
+	if r.dependsOnEarlierRuns() || !r.differsWithinProcess() {
 		return nil
 	}
 	request := c.request(controlSeeds*Times, false)

@@ -56,7 +56,7 @@ func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 func (s *source) calledNames(name string, stack []check.Place) map[string]bool {
 	called := map[string]bool{}
 	for f := range s.depths(stack) { // the functions of s that the stack reaches
-		if leading := f.leading(stack); leading[name] {
+		if leading := f.namesLeadingTo(stack); leading[name] {
 			for _, selected := range f.selects[name] {
 				if leading[selected] {
 					called[selected] = true

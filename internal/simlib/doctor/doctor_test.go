@@ -96,5 +96,5 @@ func TestAControlRunShowsCryptoRand(t *testing.T) {
 }
 
 func TestADeterministicRunHasNoDiagnosis(t *testing.T) {
-	require.Nil(t, diagnose(t, harmless))
+	require.Nil(t, diagnose(t, deterministic))
 }

@@ -46,9 +46,9 @@ func (c Case) findSuspects(r *repeated, stack []check.Place) []suspect {
 	}
 	near = append(near, suspectsInDependencies(sources, stack)...)
 	near = slices.DeleteFunc(near, func(s suspect) bool {
-		return (s.cause == vet.SharedState) != r.carriesOver()
+		return (s.cause == vet.SharedState) != r.dependsOnEarlierRuns()
 	})
-	if len(near) == 0 && r.carriesOver() && len(stack) > 0 {
+	if len(near) == 0 && r.dependsOnEarlierRuns() && len(stack) > 0 {
 		near = []suspect{{cause: vet.SharedState, place: stack[0].Short,
 			message: "no package variable is used near: is it a variable around the body, or a cache?"}}
 	}
@@ -198,7 +198,7 @@ func (s *source) depths(stack []check.Place) map[*function]int {
 		}
 	}
 	for i := 0; i < len(reached); i++ {
-		called := reached[i].leading(stack)
+		called := reached[i].namesLeadingTo(stack)
 		for _, f := range s.functions {
 			if called[f.name] {
 				reach(f, max(depths[reached[i]]+1, 2*len(stack)))
@@ -208,9 +208,9 @@ func (s *source) depths(stack []check.Place) map[*function]int {
 	return depths
 }
 
-// leading returns the names in a function that lead to the event. If the function is not on the stack, these
+// namesLeadingTo returns the names in a function that lead to the event. If the function is not on the stack, these
 // are all its names.
-func (f *function) leading(stack []check.Place) map[string]bool {
+func (f *function) namesLeadingTo(stack []check.Place) map[string]bool {
 	leading := make(map[string]bool)
 	if !f.containsAny(stack) {
 		for name := range f.uses {

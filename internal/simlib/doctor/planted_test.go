@@ -164,4 +164,4 @@ func processNumber(r *check.Run) {
 	})
 }
 
-func harmless(r *check.Run) { alone(r, func(env core.Env) { nap(env, 1) }) }
+func deterministic(r *check.Run) { alone(r, func(env core.Env) { nap(env, 1) }) }

@@ -91,8 +91,8 @@ func (r *repeated) differsWithinProcess() bool {
 	return slices.ContainsFunc(r.all(), func(hashes []uint64) bool { return distinct(hashes) > 1 })
 }
 
-// carriesOver reports whether a run depends on the number of runs before it in its process.
-func (r *repeated) carriesOver() bool {
+// dependsOnEarlierRuns reports whether a run depends on the number of runs before it in its process.
+func (r *repeated) dependsOnEarlierRuns() bool {
 	return distinct(r.newProcess) > 1 && slices.Equal(r.newProcess, r.equalProcess)
 }
 
@@ -101,7 +101,7 @@ func distinct(hashes []uint64) int { return len(slices.Compact(slices.Sorted(sli
 // evidence describes which runs agree.
 func (r *repeated) evidence() []string {
 	switch {
-	case r.carriesOver():
+	case r.dependsOnEarlierRuns():
 		return []string{fmt.Sprintf("%d runs in a new process had %d traces, and in another one the same "+
 			"in the same order: something is carried over from run to run", Times, distinct(r.newProcess))}
 	case r.differsWithinProcess():

@@ -35,7 +35,7 @@ func (c Case) foreignGoroutines(d *Diagnosis, at uint64) []foreignGoroutine {
 			return
 		}
 		for id, started := range goroutines() {
-			if _, old := known[id]; !old && ours(started.file, d) {
+			if _, old := known[id]; !old && isInStackFolder(started.file, d) {
 				seen[foreignGoroutine{started.function, started.short(d)}] = struct{}{}
 			}
 		}
@@ -46,8 +46,8 @@ func (c Case) foreignGoroutines(d *Diagnosis, at uint64) []foreignGoroutine {
 	})
 }
 
-// ours reports whether a file is in the same folder as some frame of the diagnosis's stack.
-func ours(file string, d *Diagnosis) bool {
+// isInStackFolder reports whether a file is in the same folder as some frame of the diagnosis's stack.
+func isInStackFolder(file string, d *Diagnosis) bool {
 	return slices.Contains(folders(d.Stack), filepath.Dir(file))
 }
 

@@ -71,8 +71,9 @@ const ignoredPages = `# windtunnel writes these beside its failure files. Commit
 *-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.log
 `
 
-// IgnorePages gives a folder of failure files a .gitignore for their pages, unless the folder has a .gitignore already.
-func IgnorePages(folder string) error {
+// GitignorePages gives a folder of failure files a .gitignore for their pages, unless the folder has a .gitignore
+// already.
+func GitignorePages(folder string) error {
 	file, err := os.OpenFile(filepath.Join(folder, ".gitignore"), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return nil

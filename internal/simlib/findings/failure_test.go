@@ -22,7 +22,7 @@ func TestANewFailureFileDoesNotOverwriteAnotherFile(t *testing.T) {
 		return filepath.Base(written)
 	}
 	require.Equal(t, []string{"a-2.json", "a-3.json", "a-2.json"}, []string{write("x"), write("y"), write("x")})
-	require.NoError(t, IgnorePages(folder))
+	require.NoError(t, GitignorePages(folder))
 	for _, own := range []string{path, ignore} {
 		text, _ := os.ReadFile(own)
 		require.Equal(t, "own", string(text))

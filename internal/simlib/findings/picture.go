@@ -36,7 +36,7 @@ func Pictures(page, flag string, exports ...string) (all []Picture, _ error) {
 
 // Write draws a run. After an error, an earlier file is unchanged.
 func (p Picture) Write(f Failure) error {
-	return outfile.Fill(p.Path, func(w io.Writer) error {
+	return outfile.WriteWith(p.Path, func(w io.Writer) error {
 		if p.Format == "" {
 			return timeline.WritePage(w, f.Story, f.File)
 		}

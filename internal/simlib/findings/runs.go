@@ -53,9 +53,9 @@ func (r Replayed) Account() account.Account {
 	if r.Verdict != explore.Gone {
 		return account.Account{}
 	}
-	a := account.OfAside(account.NearReplay, r.Failed).Plus(account.OfAside(account.Inconclusive, r.Undecided))
+	a := account.OfSetAside(account.NearReplay, r.Failed).Plus(account.OfSetAside(account.Inconclusive, r.Undecided))
 	if r.Other != nil {
-		return a.Confirm(account.NearReplay)
+		return a.CountAsFailed(account.NearReplay)
 	}
 	return a
 }

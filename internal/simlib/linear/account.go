@@ -93,7 +93,7 @@ func explainPart(operations []operation, orders, reasons *model, s *sorter) Part
 	if found.blocked != nil {
 		part.Broken = reasons.blame(operations, found)
 	}
-	if isShort && !part.Whole && (orders.left < 0 || reasons.left < 0) {
+	if isShort && !part.Whole && (orders.trialsLeft < 0 || reasons.trialsLeft < 0) {
 		if sorted, ok := s.explain(operations); ok {
 			return sorted
 		}

@@ -274,7 +274,7 @@ func checked(j explore.Judged, i int) porcupine.Operation {
 
 func TestALongHistoryIsExplainedWithinTheStepBudget(t *testing.T) {
 	need.FineClock(t)
-	j := judgedWithin(time.Nanosecond, wrapped(model.Register(0)), func(h *check.History) {
+	j := judgedWithin(time.Nanosecond, unsortable(model.Register(0)), func(h *check.History) {
 		for i := range 10_000 {
 			write, read := h.Call(0, model.Write[int]{Value: i + 1}), h.Call(1, model.Read{})
 			h.Call(2, model.Write[int]{Value: -i}) // never answered, and without a visible effect

@@ -18,7 +18,7 @@ const (
 func (m *model) blame(operations []operation, found finding) *Contradiction {
 	// found.blocked is the first operation with an unexplained response.
 	history := m.subhistoryBefore(operations, found.blocked)
-	c := history.contradiction(answers(operations, history.last()))
+	c := history.contradiction(candidateResponses(operations, history.subjectOperation()))
 	for _, state := range found.states {
 		c.States = append(c.States, m.DescribeState(state))
 	}
@@ -29,20 +29,20 @@ func (m *model) blame(operations []operation, found finding) *Contradiction {
 func (c subhistory) contradiction(candidates []any) *Contradiction {
 	minimal := c.minimize()
 	for _, answer := range candidates {
-		if len(c.right) < maxReported && c.answered(answer).hasOrder() {
+		if len(c.right) < maxReported && c.withResponse(answer).hasOrder() {
 			c.right = append(c.right, answer)
-			if minimal.answered(answer).hasOrder() {
+			if minimal.withResponse(answer).hasOrder() {
 				minimal.right = append(minimal.right, answer)
 			}
 		}
 	}
 	// Minimizing has dropped an operation that a right response needs, such as the write of its value.
 	if len(minimal.right) < len(c.right) {
-		if complete := c.minimize(); c.left >= 0 {
+		if complete := c.minimize(); c.trialsLeft >= 0 {
 			minimal = complete
 		}
 	}
-	found := &Contradiction{Operation: c.subject, With: indices(minimal.operations)}
+	found := &Contradiction{Operation: c.subjectIndex, With: indices(minimal.operations)}
 	for _, answer := range minimal.right {
 		if text := outputText(answer); !slices.Contains(found.Right, text) { // Different outputs may print alike.
 			found.Right = append(found.Right, text)
@@ -55,8 +55,8 @@ func (c subhistory) contradiction(candidates []any) *Contradiction {
 // unexplained. Operations that end later may be left out of an order.
 type subhistory struct {
 	*model
-	operations []operation
-	subject    int // index of the operation whose response is unexplained
+	operations   []operation
+	subjectIndex int // index of the operation whose response is unexplained
 	// hasOrderAnytime reports that an order exists if the subject may have happened at any time. minimize keeps this
 	// true, or it could turn a read of an overwritten value into a read of a value that was never written.
 	hasOrderAnytime bool
@@ -64,7 +64,7 @@ type subhistory struct {
 }
 
 func (m *model) subhistoryBefore(operations []operation, blocked *operation) subhistory {
-	c := subhistory{model: m, subject: blocked.index, operations: calledBefore(operations, blocked.end)}
+	c := subhistory{model: m, subjectIndex: blocked.index, operations: calledBefore(operations, blocked.end)}
 	c.hasOrderAnytime = c.anytime().hasOrder()
 	return c
 }
@@ -81,26 +81,26 @@ func calledBefore(operations []operation, moment int64) []operation {
 	return before
 }
 
-// last returns the subject.
-func (c subhistory) last() operation {
+// subjectOperation returns the subject.
+func (c subhistory) subjectOperation() operation {
 	return c.operations[slices.IndexFunc(c.operations, c.isSubject)]
 }
 
-func (c subhistory) isSubject(op operation) bool { return op.index == c.subject }
+func (c subhistory) isSubject(op operation) bool { return op.index == c.subjectIndex }
 
 // hasOrder reports whether some sequential order of the operations explains their responses. It returns false if the
 // limit on trials (calls of the model's Step) is reached.
 func (c subhistory) hasOrder() bool {
 	if c.sorter == nil { // Only models such as a queue have a sorter, which finds an order without a search.
-		return c.search(c.operations).whole && c.left >= 0 // whole: the order explains all responses
+		return c.search(c.operations).whole && c.trialsLeft >= 0 // whole: the order explains all responses
 	}
-	c.left -= len(c.operations)
+	c.trialsLeft -= len(c.operations)
 	_, judgement := c.sorter.sort(c.operations)
-	return judgement == explore.Linearizable && c.left >= 0
+	return judgement == explore.Linearizable && c.trialsLeft >= 0
 }
 
-// without returns the subhistory without the operation whose response is unexplained.
-func (c subhistory) without() subhistory {
+// withoutSubject returns the subhistory without the operation whose response is unexplained.
+func (c subhistory) withoutSubject() subhistory {
 	// The model is a queue or the like. Remove only the subject's response: other operations may need this dequeue to
 	// have taken some value.
 	if c.sorter != nil {
@@ -117,8 +117,8 @@ func (c subhistory) with(change func(op *operation)) subhistory {
 	return c
 }
 
-// answered returns the subhistory with another response for the subject.
-func (c subhistory) answered(output any) subhistory {
+// withResponse returns the subhistory with another response for the subject.
+func (c subhistory) withResponse(output any) subhistory {
 	return c.with(func(op *operation) { op.output = output })
 }
 
@@ -139,7 +139,7 @@ func (c subhistory) minimize() subhistory {
 	}
 	for size := (len(c.operations) + 1) / 2; size > 0; {
 		before := len(c.operations)
-		for end := len(c.operations); end > 0 && c.left >= 0; end -= size {
+		for end := len(c.operations); end > 0 && c.trialsLeft >= 0; end -= size {
 			start := max(0, end-size)
 			smaller := c
 			smaller.operations = slices.Clone(c.operations[:start])
@@ -162,16 +162,16 @@ func (c subhistory) minimize() subhistory {
 // contradicts reports whether the operations have an order, also with each right response, but none with the
 // actual response.
 func (c subhistory) contradicts() bool {
-	if !c.without().hasOrder() || c.hasOrderAnytime && !c.anytime().hasOrder() {
+	if !c.withoutSubject().hasOrder() || c.hasOrderAnytime && !c.anytime().hasOrder() {
 		return false
 	}
-	isUnexplained := func(answer any) bool { return !c.answered(answer).hasOrder() }
-	return !c.hasOrder() && !slices.ContainsFunc(c.right, isUnexplained) && c.left >= 0
+	isUnexplained := func(answer any) bool { return !c.withResponse(answer).hasOrder() }
+	return !c.hasOrder() && !slices.ContainsFunc(c.right, isUnexplained) && c.trialsLeft >= 0
 }
 
-// answers returns candidates for the response of an operation: the responses of other operations of the same type,
-// values in the inputs, and zero values.
-func answers(operations []operation, op operation) []any {
+// candidateResponses returns candidates for the response of an operation: the responses of other operations of the same
+// type, values in the inputs, and zero values.
+func candidateResponses(operations []operation, op operation) []any {
 	var all []any
 	known := map[string]bool{outputText(op.output): true}
 	add := func(answer any) {

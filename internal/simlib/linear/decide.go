@@ -33,13 +33,13 @@ func DecideUntil(model porcupine.Model, operations []porcupine.Operation, isLate
 func decide(original porcupine.Model, operations []porcupine.Operation, trials int, isLate func() bool,
 ) explore.Judgement {
 	m := newModel(original)
-	m.left, m.deadCost, m.isLate = trials, trialsPerDeadState, isLate
+	m.trialsLeft, m.deadStateCost, m.isLate = trials, trialsPerDeadState, isLate
 	for _, part := range partsOf(original, operations) {
 		s := m.newSearch(pendingAsOptional(part))
 		s.furthest = never // turns off recordProgress: Decide needs only the verdict
 		switch {
 		case s.placeAll(m.Init(), nil):
-		case m.left < 0:
+		case m.trialsLeft < 0:
 			return explore.Undecided
 		default:
 			return explore.NotLinearizable

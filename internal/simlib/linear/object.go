@@ -184,7 +184,7 @@ type value struct {
 // grouped is a history grouped by its values. Each list is in the order called.
 type grouped struct {
 	values     []value
-	blankReads []*operation // they have seen the initial value, or an empty queue
+	emptyReads []*operation // they have seen the initial value, or an empty queue
 	lostReads  []*operation
 }
 
@@ -217,7 +217,7 @@ func (s *sorter) groupByValue(operations []operation) (grouped, explore.Judgemen
 		case !isWritten && !isBlank:
 			return h, explore.NotLinearizable
 		case !isWritten:
-			h.blankReads = append(h.blankReads, op)
+			h.emptyReads = append(h.emptyReads, op)
 		case isBlank || h.values[place].ambiguous:
 			judgement = explore.Undecided
 		default:

@@ -34,9 +34,9 @@ func (s *sorter) explain(operations []operation) (part Part, ok bool) {
 		return newPart(operations, finding{whole: true, order: copies(s.followEffects(operations, order))}), true
 	}
 	blocked := s.firstUnexplained(operations)
-	m := &model{sorter: s, left: maxTrials + maxSorts*len(operations)}
+	m := &model{sorter: s, trialsLeft: maxTrials + maxSorts*len(operations)}
 	history := m.subhistoryBefore(operations, blocked)
-	if order, judgement = s.sort(history.without().operations); judgement == explore.Undecided {
+	if order, judgement = s.sort(history.withoutSubject().operations); judgement == explore.Undecided {
 		return part, false
 	}
 	// Cut the order at the first dequeue whose response came later, because it may disagree with that response. Such an
@@ -136,13 +136,13 @@ func (c subhistory) dropValues() subhistory {
 		}
 		slices.Sort(left)
 		for chunk := range slices.Chunk(slices.Compact(left), size) {
-			if c.left < 0 {
+			if c.trialsLeft < 0 {
 				return c
 			}
 			smaller := c
 			smaller.operations = slices.DeleteFunc(slices.Clone(c.operations), func(op operation) bool {
 				group := groupOf[op.index]
-				return chunk[0] <= group && group <= chunk[len(chunk)-1] && group != groupOf[c.subject]
+				return chunk[0] <= group && group <= chunk[len(chunk)-1] && group != groupOf[c.subjectIndex]
 			})
 			if len(smaller.operations) < len(c.operations) && smaller.contradicts() {
 				c = smaller
@@ -156,7 +156,7 @@ func (c subhistory) dropValues() subhistory {
 // with its value. Without them, a value that was dequeued twice would look like one that was never enqueued.
 func (c subhistory) keptInQueue() func(operation) bool {
 	valueOf := func(op operation) any { return c.sorter.Access(op.input, op.output).Value }
-	value := valueOf(c.last())
+	value := valueOf(c.subjectOperation())
 	return func(op operation) bool {
 		return c.isSubject(op) || c.sorter.IsQueue && value != c.sorter.blank && valueOf(op) == value
 	}

@@ -296,9 +296,9 @@ func TestSortingNeedsMemoryInProportionToTheHistory(t *testing.T) {
 	}
 }
 
-// wrapped returns a model that accepts the same histories as m, but that DecideBySorting does not recognize as a
+// unsortable returns a model that accepts the same histories as m, but that DecideBySorting does not recognize as a
 // register or a queue (linear.Object).
-func wrapped(m porcupine.Model) porcupine.Model {
+func unsortable(m porcupine.Model) porcupine.Model {
 	step := m.Step
 	m.Step = func(state, input, output any) (bool, any) { return step(state, input, output) }
 	return m
@@ -310,7 +310,7 @@ func TestAChangedModelIsNotJudgedAsTheOriginal(t *testing.T) {
 	filled := model.Queue[int]()
 	_, one := filled.Step(filled.Init(), model.Enqueue[int]{Value: 1}, nil)
 	filled.Init = func() any { return one }
-	for _, m := range []porcupine.Model{wrapped(model.Queue[int]()), filled, {}} {
+	for _, m := range []porcupine.Model{unsortable(model.Queue[int]()), filled, {}} {
 		assert.Equal(t, explore.Undecided, linear.DecideBySorting(m, history))
 	}
 	seven := model.Register(0)

@@ -25,9 +25,9 @@ func (h grouped) scheduleQueue() (placed []placement, ok bool) {
 	if !ok {
 		return nil, false
 	}
-	empty := emptyMoments(items, h.blankReads)
+	empty := emptyMoments(items, h.emptyReads)
 	ordered := orderItems(items)
-	if len(ordered) < len(items) || len(empty) < len(h.blankReads) {
+	if len(ordered) < len(items) || len(empty) < len(h.emptyReads) {
 		return nil, false
 	}
 	in, out := int64(math.MinInt64), int64(math.MinInt64) // the moments of the latest enqueue and dequeue

@@ -40,7 +40,7 @@ func (h grouped) scheduleRegister() (placed []placement, ok bool) {
 			placed = append(placed, placement{op: op, at: at, deadline: op.deadline()})
 		}
 	}
-	place(h.blankReads...) // the reads that have seen the initial value
+	place(h.emptyReads...) // the reads that have seen the initial value
 	for _, z := range zones {
 		place(z.write)
 		place(z.reads...)

@@ -14,9 +14,9 @@ import (
 // model is a porcupine.Model with a limited budget of trials. A trial is one call of the model's Step.
 type model struct {
 	porcupine.Model
-	left     int     // trials left
-	deadCost int     // trials that it costs to remember a state that leads to no order; this bounds the memory
-	sorter   *sorter // if it is not nil, it replaces the search, and each operation that it sorts costs a trial
+	trialsLeft    int     // trials left
+	deadStateCost int     // trials that it costs to remember a state that leads to no order; this bounds the memory
+	sorter        *sorter // if it is not nil, it replaces the search, and each operation that it sorts costs a trial
 
 	isLate func() bool // if it returns true, the search gives up as if no trials were left; may be nil
 }
@@ -26,7 +26,7 @@ type model struct {
 const maxPlaced = 1 << 19
 
 func newModel(original porcupine.Model) *model {
-	m := &model{Model: original, left: maxTrials}
+	m := &model{Model: original, trialsLeft: maxTrials}
 	if m.Step == nil {
 		m.Step = func(state, input, output any) (bool, any) {
 			return original.StepContext(context.Background(), state, input, output)
@@ -61,7 +61,7 @@ func (m *model) search(operations []operation) finding {
 		return finding{whole: true, order: s.placed}
 	}
 	found := finding{order: s.best, states: s.states}
-	if m.left >= 0 {
+	if m.trialsLeft >= 0 {
 		found.blocked = s.blocked
 	}
 	return found
@@ -157,13 +157,13 @@ func (s *search) placeAll(state any, last *pending) bool {
 		}
 	}
 	here := &pending{state}
-	for e := s.open.next; e != nil && e.position <= blocked.position && s.left >= 0; e = e.next {
+	for e := s.open.next; e != nil && e.position <= blocked.position && s.trialsLeft >= 0; e = e.next {
 		var placed *pending
 		// An operation without a response need not be placed here, because it can also be placed last.
 		if e.op.optional || e.op.lost && blocked.position != never {
 			placed = here
 		}
-		s.left--
+		s.trialsLeft--
 		legal, after := s.Step(state, e.op.input, e.op.output)
 		if !legal || placed != nil && s.Equal(state, after) || s.ignores(e.op, after, last) {
 			continue
@@ -182,7 +182,7 @@ func (s *search) ignores(op *operation, after any, last *pending) bool {
 	if last == nil {
 		return false
 	}
-	s.left--
+	s.trialsLeft--
 	legal, without := s.Step(last.before, op.input, op.output)
 	return legal && s.Equal(after, without)
 }
@@ -190,9 +190,9 @@ func (s *search) ignores(op *operation, after any, last *pending) bool {
 // placeThenRest places an operation and then all others. If that fails, it places nothing.
 func (s *search) placeThenRest(e *entry, after any, placed *pending) bool {
 	if len(s.placed) == maxPlaced || s.isLate != nil && s.isLate() {
-		s.left = -1
+		s.trialsLeft = -1
 	}
-	if s.left < 0 {
+	if s.trialsLeft < 0 {
 		return false
 	}
 	s.place(e)
@@ -201,7 +201,7 @@ func (s *search) placeThenRest(e *entry, after any, placed *pending) bool {
 			return true
 		}
 		s.dead[s.key] = append(s.dead[s.key], after)
-		s.left -= s.deadCost
+		s.trialsLeft -= s.deadStateCost
 	}
 	s.unplace(e)
 	return false
@@ -212,7 +212,7 @@ func (s *search) placeThenRest(e *entry, after any, placed *pending) bool {
 func (s *search) trials(state any) (all []trial, blocked *entry) {
 	e := s.closed.next
 	for ; e != nil && !e.isEnd; e = e.next {
-		s.left--
+		s.trialsLeft--
 		if legal, after := s.Step(state, e.op.input, e.op.output); legal {
 			all = append(all, trial{e, after, e.op.effect == 0 && s.Equal(state, after)})
 		}
@@ -257,7 +257,7 @@ func (s *search) recordProgress(blocked *entry, state any) {
 const comparisonsPerTrial = 4
 
 func (s *search) isDead(state any) bool {
-	s.left -= len(s.dead[s.key]) / comparisonsPerTrial
+	s.trialsLeft -= len(s.dead[s.key]) / comparisonsPerTrial
 	return slices.ContainsFunc(s.dead[s.key], func(other any) bool { return s.Equal(state, other) })
 }
 

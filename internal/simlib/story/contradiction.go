@@ -23,14 +23,14 @@ const (
 // failures.
 func (s Story) Contradictions() string {
 	var b strings.Builder
-	s.contradictions(&b)
+	s.writeContradictions(&b)
 	return b.String()
 }
 
-// contradictions writes the responses that no linearization explains, if they are the run's failure. With each response
-// it lists the operations that together contradict it. It returns the time of the first of these responses, or the
-// maximum time if there is none, and the operations that it has listed for that response.
-func (s Story) contradictions(b *strings.Builder) (first time.Duration, c citation) {
+// writeContradictions writes the responses that no linearization explains, if they are the run's failure. With each
+// response it lists the operations that together contradict it. It returns the time of the first of these responses, or
+// the maximum time if there is none, and the operations that it has listed for that response.
+func (s Story) writeContradictions(b *strings.Builder) (first time.Duration, c citedOperations) {
 	first = math.MaxInt64
 	left, undecided := maxContradictions, ""
 	for _, judged := range s.Outcome.Judged {
@@ -67,7 +67,7 @@ func (s Story) contradictions(b *strings.Builder) (first time.Duration, c citati
 }
 
 // contradiction shows the operations that contradict a response, and the operations that are concurrent with it.
-func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) citation {
+func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) citedOperations {
 	fmt.Fprintf(b, "%s\n", oneLine(part.Broken.Describe(judged)))
 	table := newTable()
 	row := func(i int, remark string) {
@@ -98,7 +98,7 @@ func contradiction(b *strings.Builder, judged explore.Judged, part linear.Part) 
 		table.row("...", "", "", fmt.Sprintf("and %d more concurrent operations", omitted))
 	}
 	table.write(b)
-	return citation{judged.Operations, append(cited, concurrent...)}
+	return citedOperations{judged.Operations, append(cited, concurrent...)}
 }
 
 // answeredAt returns the time at which an operation got its response.

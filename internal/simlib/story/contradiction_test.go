@@ -16,9 +16,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// kept runs query, which records operations on a key-value store, and checks that their history is linearizable. It
+// storyOf runs query, which records operations on a key-value store, and checks that their history is linearizable. It
 // returns the run's story, which is its report for people, with all events kept.
-func kept(query func(h *check.History, sleep func())) story.Story {
+func storyOf(query func(h *check.History, sleep func())) story.Story {
 	o := check.Execute(check.Settings{Keep: trace.All}, func(r *check.Run) {
 		w, h := r.World(sim.Config{}), r.NewHistory()
 		w.Workload(w.AddNode("store", nil), "clients", func(env core.Env) {
@@ -32,7 +32,7 @@ func kept(query func(h *check.History, sleep func())) story.Story {
 
 func TestStoryOfAHistoryWithoutAnOrderNamesItsOperations(t *testing.T) {
 	put := func(value string) any { return model.Put[string]{Key: "a", Value: value} }
-	described := kept(func(h *check.History, sleep func()) {
+	described := storyOf(func(h *check.History, sleep func()) {
 		h.Call(0, model.Put[string]{Key: "b", Value: "1"}).Return(nil)
 		h.Call(0, put("0")).Return(nil)
 		h.Call(0, put("1")).Return(nil)
@@ -61,14 +61,14 @@ func TestOnlyTheHistoryThatFailedIsReported(t *testing.T) {
 	stale := func(h *check.History, _ func()) {
 		h.Call(1, model.Get{Key: "a"}).Return(model.Some("never put"))
 	}
-	described := kept(stale)
+	described := storyOf(stale)
 	assert.Contains(t, described.Text(), "\nget a by client 1 returned never put; ")
 	described.Outcome.Failure.Key = "something else"
 	assert.NotContains(t, described.Text(), "returned")
 }
 
 func TestManyContradictionsAreReported(t *testing.T) {
-	text := kept(func(h *check.History, _ func()) {
+	text := storyOf(func(h *check.History, _ func()) {
 		for _, key := range strings.Fields("a b c d e") {
 			h.Call(1, model.Get{Key: key}).Return(model.Some("never put"))
 		}
@@ -78,7 +78,7 @@ func TestManyContradictionsAreReported(t *testing.T) {
 }
 
 func TestAStoryShowsWhatHappenedBeforeTheWrongResponse(t *testing.T) {
-	text := kept(func(h *check.History, sleep func()) {
+	text := storyOf(func(h *check.History, sleep func()) {
 		h.Call(0, model.Put[string]{Key: "a", Value: "1"}).Return(nil)
 		sleep()
 		h.Call(1, model.Get{Key: "a"}).Return(model.Some("never put"))
@@ -89,7 +89,7 @@ func TestAStoryShowsWhatHappenedBeforeTheWrongResponse(t *testing.T) {
 }
 
 func TestContradictionsAreThePartOfTheTextAboutTheHistory(t *testing.T) {
-	s := kept(func(h *check.History, _ func()) { h.Call(1, model.Get{Key: "a"}).Return(model.Some("never put")) })
+	s := storyOf(func(h *check.History, _ func()) { h.Call(1, model.Get{Key: "a"}).Return(model.Some("never put")) })
 	assert.True(t, strings.HasPrefix(s.Contradictions(), "get a by client 1 returned never put; "), s.Contradictions())
 	assert.Contains(t, s.Text(), s.Contradictions())
 	s.Outcome.Failure.Key = "something else"

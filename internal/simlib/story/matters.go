@@ -16,10 +16,10 @@ import (
 // maxChoices is the maximum number of lines for choices.
 const maxChoices = 20
 
-// matters writes the remaining choices of a reduced (shrunk) run, in the order in which they took effect.
-func (s Story) matters(b *strings.Builder) {
-	described := s.decisive()
-	fmt.Fprintf(b, "%s\n", s.Matters())
+// writeChoicesLeft writes the remaining choices of a reduced (shrunk) run, in the order in which they took effect.
+func (s Story) writeChoicesLeft(b *strings.Builder) {
+	described := s.remainingChoices()
+	fmt.Fprintf(b, "%s\n", s.ChoicesLeftText())
 	var lines [][]trace.Choice // equally described choices share a line
 	for i, c := range described {
 		if i == 0 || !c.Alike(described[i-1]) {
@@ -65,9 +65,9 @@ func mostInformative(lines [][]trace.Choice, failedAt time.Duration) [][]trace.C
 	return telling
 }
 
-// Matters returns a line that says how many choices of a reduced run are left, out of the s.Asked choices that the run
-// has made. It is empty for any other run.
-func (s Story) Matters() string {
+// ChoicesLeftText returns a line that says how many choices of a reduced run are left, out of the s.Asked choices that
+// the run has made. It is empty for any other run.
+func (s Story) ChoicesLeftText() string {
 	n := len(s.Choices)
 	if s.Shrunk == 0 {
 		return ""
@@ -104,8 +104,8 @@ func (s Story) withoutIt(choices []trace.Choice) string {
 	return fmt.Sprintf(" (without it: %q)", s.Flips[choices[0].Key].Key)
 }
 
-// decisive returns the remaining choices with their descriptions, or with their keys if they have none.
-func (s Story) decisive() []trace.Choice {
+// remainingChoices returns the remaining choices with their descriptions, or with their keys if they have none.
+func (s Story) remainingChoices() []trace.Choice {
 	var described []trace.Choice
 	left := maps.Clone(s.Choices)
 	for _, c := range s.Outcome.Choices {
@@ -127,8 +127,8 @@ func (s Story) decisive() []trace.Choice {
 	return described
 }
 
-// involved returns the nodes that the choices and the failure of a reduced run concern; nil means all nodes.
-func (s Story) involved() []string {
+// involvedNodes returns the nodes that the choices and the failure of a reduced run concern; nil means all nodes.
+func (s Story) involvedNodes() []string {
 	if s.Shrunk == 0 {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (s Story) involved() []string {
 		}
 	}
 	add(s.Outcome.Failure.Who)
-	for _, c := range s.decisive() {
+	for _, c := range s.remainingChoices() {
 		add(c.Lane)
 	}
 	allNodes := map[string]bool{}
@@ -174,17 +174,17 @@ func concerns(e trace.Event, nodes []string) bool {
 	return e.Kind == trace.Drop && isMessage && (slices.Contains(nodes, from) || slices.Contains(nodes, to))
 }
 
-// closest describes the passing run that differs least, and the first difference.
-func (s Story) closest(b *strings.Builder) {
+// writeClosestPass describes the passing run that differs least, and the first difference.
+func (s Story) writeClosestPass(b *strings.Builder) {
 	c := s.Closest
 	if c == nil {
 		return
 	}
-	at := slices.IndexFunc(s.decisive(), func(described trace.Choice) bool { return described.Key == c.Without })
+	at := slices.IndexFunc(s.remainingChoices(), func(described trace.Choice) bool { return described.Key == c.Without })
 	if at < 0 {
 		return
 	}
-	choice := s.decisive()[at]
+	choice := s.remainingChoices()[at]
 	fmt.Fprintf(b, "the run passes without this choice: %s %s %s; the first difference is\n",
 		when(choice.At), choice.Lane, choice.Text)
 	table := newTable()
@@ -200,8 +200,8 @@ func describe(e trace.Event) string {
 	return fmt.Sprintf("%s %s %s %s", when(e.At), e.Lane, e.Kind, e.Text)
 }
 
-// moments lists the steps of the run at which the failure became likely, and what happened in them.
-func (s Story) moments(b *strings.Builder) {
+// writeDecisiveMoments lists the steps of the run at which the failure became likely, and what happened in them.
+func (s Story) writeDecisiveMoments(b *strings.Builder) {
 	if len(s.Moments) == 0 {
 		return
 	}
@@ -233,7 +233,7 @@ func (s Story) inMoment(m explore.Moment) string {
 		text = fmt.Sprintf("steps %d to %d", first, m.Step)
 	}
 	var texts []string
-	for _, c := range slices.CompactFunc(s.decisive(), trace.Choice.Alike) {
+	for _, c := range slices.CompactFunc(s.remainingChoices(), trace.Choice.Alike) {
 		if first <= c.Step && c.Step <= m.Step {
 			texts = append(texts, fmt.Sprintf("%s: %s, at %s", c.Lane, c.Text, when(c.At)))
 		}

@@ -15,7 +15,7 @@ import (
 // reduced returns the story (the report of a failing run) of the function backpressure, as it is after shrinking. A
 // choice "matters" if shrinking has kept it.
 func reduced() story.Story {
-	s := backpressure()
+	s := backpressureStory()
 	s.Outcome.Trace = append([]trace.Event{
 		{ID: 9, Lane: "m-east", Kind: trace.Node, Text: "boot"},
 		{ID: 10, Lane: "w9", Kind: trace.Node, Text: "boot"},
@@ -129,7 +129,7 @@ func TestOnlyAnExactReplayOfAShrunkFileSaysWhichChoicesMatter(t *testing.T) {
 }
 
 func TestStoryListsTheRareBranchesThatWereTaken(t *testing.T) {
-	s := backpressure()
+	s := backpressureStory()
 	s.Outcome.Rare = []explore.Branch{{Point: "gate/short-queue", Asked: 1, Taken: 1}, {Point: "rpc/one-try", Asked: 1}}
 	assert.Contains(t, s.Text(), "\nrare branches taken: gate/short-queue\n")
 }

@@ -18,8 +18,9 @@ import (
 // maxOperationRows limits the events of the cited operations.
 const maxOperationRows = 40
 
-// citation has the client operations that a story, the report of a failed run, cites to explain a wrong response.
-type citation struct {
+// citedOperations has the client operations that a story, the report of a failed run, cites to explain a wrong
+// response.
+type citedOperations struct {
 	history []trace.Operation
 	// Indexes of history: the operation with the wrong response, then the others, the most informative first.
 	cited []int
@@ -36,7 +37,7 @@ type operationRow struct {
 
 // operationEvents lists what the cited operations have caused until the wrong response. It writes nothing, and returns
 // false, if the trace has no message of the operation with that response.
-func (s Story) operationEvents(b *strings.Builder, c citation) bool {
+func (s Story) operationEvents(b *strings.Builder, c citedOperations) bool {
 	if len(c.cited) == 0 {
 		return false
 	}

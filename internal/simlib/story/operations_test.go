@@ -112,7 +112,7 @@ func TestALongOperationKeepsItsFirstAndLastEvents(t *testing.T) {
 }
 
 func TestAReportListsALimitedNumberOfConcurrentOperations(t *testing.T) {
-	text := kept(func(h *check.History, _ func()) {
+	text := storyOf(func(h *check.History, _ func()) {
 		h.Call(9, model.Get{Key: "a"}).Return(model.None[string]())
 		h.Call(9, model.Get{Key: "b"})
 		for client := range 8 {

@@ -37,7 +37,7 @@ func TestOnlyAShrunkRunSaysHowManyChoicesMatter(t *testing.T) {
 		},
 	} {
 		s.Asked = 9
-		require.Equal(t, want, s.Matters())
+		require.Equal(t, want, s.ChoicesLeftText())
 	}
 }
 

@@ -84,11 +84,11 @@ func (s Story) Text() string {
 	var b strings.Builder
 	s.headline(&b)
 	s.racingLines(&b)
-	end, cited := s.contradictions(&b)
+	end, cited := s.writeContradictions(&b)
 	if s.Shrunk > 0 {
-		s.matters(&b)
-		s.closest(&b)
-		s.moments(&b)
+		s.writeChoicesLeft(&b)
+		s.writeClosestPass(&b)
+		s.writeDecisiveMoments(&b)
 	}
 	b.WriteString(lines.Text(s.Outcome, s.Choices, s.Flips))
 	s.origin(&b)
@@ -97,7 +97,7 @@ func (s Story) Text() string {
 	if moved := slices.IndexFunc(s.Outcome.Trace, race.IsMoved); moved >= 0 {
 		s.Outcome.Trace = s.Outcome.Trace[:moved+1]
 		s.faults(&b)
-		s.ledToIt(&b)
+		s.writeLeadingEvents(&b)
 		isShown := func(e trace.Event) bool { return e.Relevant }
 		s.Outcome.Trace = slices.DeleteFunc(slices.Clone(s.Outcome.Trace), isShown)
 	} else {
@@ -121,8 +121,8 @@ func (s Story) Text() string {
 	return b.String()
 }
 
-// ledToIt lists the events that led to a failure which was noticed only later.
-func (s Story) ledToIt(b *strings.Builder) {
+// writeLeadingEvents lists the events that led to a failure which was noticed only later.
+func (s Story) writeLeadingEvents(b *strings.Builder) {
 	b.WriteString("what led to it (later events are left out):\n")
 	table := newTable()
 	for _, row := range s.summaryRows(race.Find(s.Outcome, s.Choices, nil)) {
@@ -242,7 +242,7 @@ func (s Story) faults(b *strings.Builder) {
 // steps, because what a task did in a step has its own lines, and faults, which are listed above. For a shrunk run, it
 // lists only events of the nodes that the choices or the failure concern.
 func (s Story) events(b *strings.Builder, until time.Duration) {
-	nodes, suffix := s.involved(), ""
+	nodes, suffix := s.involvedNodes(), ""
 	if len(nodes) > 0 {
 		suffix = " of " + strings.Join(nodes, ", ")
 	}
@@ -251,7 +251,7 @@ func (s Story) events(b *strings.Builder, until time.Duration) {
 		until, after = s.Outcome.Failure.At, nextEvents
 	}
 	shown, n := tail(s.Outcome.Trace, tailEvents, func(e trace.Event) bool {
-		if !isListed(e) || !concerns(e, nodes) {
+		if !isListedEvent(e) || !concerns(e, nodes) {
 			return false
 		}
 		switch {
@@ -279,7 +279,7 @@ func (s Story) events(b *strings.Builder, until time.Duration) {
 	table.write(b)
 }
 
-func isListed(e trace.Event) bool {
+func isListedEvent(e trace.Event) bool {
 	return e.Kind != trace.Step && e.Kind != trace.Log && e.Kind != trace.Fault
 }
 

@@ -35,9 +35,9 @@ func golden(t *testing.T, name, text string) {
 
 func at(ms int) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// backpressure returns the story of a made-up failure, in which a gate pushes windows at the level REJECT. Asked is the
-// number of the run's choices, and Loud counts the choices that were not the default.
-func backpressure() story.Story {
+// backpressureStory returns the story of a made-up failure, in which a gate pushes windows at the level REJECT. Asked
+// is the number of the run's choices, and Loud counts the choices that were not the default.
+func backpressureStory() story.Story {
 	events := []trace.Event{
 		{ID: 1, At: 0, Lane: "g1", Kind: trace.Node, Text: "boot"},
 		{ID: 2, Step: 1180, At: at(14050), Lane: "g1/push", Kind: trace.Note, Text: "read level NONE"},
@@ -64,7 +64,7 @@ func backpressure() story.Story {
 }
 
 func TestStoryHasTheFailureSeedSettingsEventsAndReplayCommand(t *testing.T) {
-	text := backpressure().Text()
+	text := backpressureStory().Text()
 	golden(t, "backpressure", text)
 	lines := strings.Split(text, "\n")
 	assert.Equal(t, `invariant "no push under REJECT" broken at step 1204, +14.200s, by g1/push`, lines[0])
@@ -80,7 +80,7 @@ func TestStoryHasTheFailureSeedSettingsEventsAndReplayCommand(t *testing.T) {
 }
 
 func TestBriefHasTheFailureItsSeedAndItsReplay(t *testing.T) {
-	s := backpressure()
+	s := backpressureStory()
 	s.Replay = "windtunnel replay out/a.json"
 	assert.Equal(t, `invariant "no push under REJECT" broken at step 1204, +14.200s, by g1/push
   expected no push while the level is REJECT
@@ -109,7 +109,7 @@ func TestStoryOfAPanicHasItsStack(t *testing.T) {
 }
 
 func TestOnlyTheTailIsReported(t *testing.T) {
-	s := backpressure()
+	s := backpressureStory()
 	s.Outcome.Trace = nil
 	for i := range 1000 {
 		s.Outcome.Trace = append(s.Outcome.Trace,
@@ -127,7 +127,7 @@ func TestOnlyTheTailIsReported(t *testing.T) {
 }
 
 func TestColumnsLineUp(t *testing.T) {
-	s := backpressure()
+	s := backpressureStory()
 	s.Outcome.Trace = []trace.Event{
 		{ID: 1, Lane: "ä/ö", Kind: trace.Note, Text: "x1"},
 		{ID: 2, Lane: "ein-viel-längerer-Läufer", Kind: trace.Deliver, Text: "x2"},
@@ -142,7 +142,7 @@ func TestColumnsLineUp(t *testing.T) {
 }
 
 func TestStoriesAreMadeFromWhatWasFoundAndReplayed(t *testing.T) {
-	o := backpressure().Outcome
+	o := backpressureStory().Outcome
 	file := explore.NewFile("s", "random", 17, o, explore.Choices{"pick a 0": 1})
 	found := explore.Found{Index: 3, Seed: 17, Outcome: o, Asked: 10, File: file}
 	assert.Contains(t, story.Of(1, found, "").Text(),

@@ -39,7 +39,7 @@ func (s Story) subjectEvents(b *strings.Builder) (replacesEnd bool, rest []trace
 		table.write(b)
 		return true, all
 	}
-	_, total := tail(all, 0, isListed) // the number of events that a story can list
+	_, total := tail(all, 0, isListedEvent) // the number of events that a story can list
 	// f.Who is the node or task that has failed, if any.
 	if total <= tailEvents || len(subject.IDs) == 0 && (len(subject.Nodes) == 0 || !f.Invariant || f.Who != "") {
 		return false, all
@@ -65,9 +65,9 @@ func (s Story) subjectEvents(b *strings.Builder) (replacesEnd bool, rest []trace
 			rest = append(rest, e)
 		}
 	}
-	nodes := s.involved()
+	nodes := s.involvedNodes()
 	end, _ := tail(all, tailEvents, func(e trace.Event) bool {
-		return isListed(e) && e.Kind != trace.Fail && concerns(e, nodes)
+		return isListedEvent(e) && e.Kind != trace.Fail && concerns(e, nodes)
 	})
 	return len(subject.IDs) > 0 && !slices.ContainsFunc(end, subject.HasID), rest
 }

@@ -41,7 +41,7 @@ func (s Story) Summary(columns int) string {
 		wrap(&b, "  ", "  ", line, columns)
 	}
 	if s.Shrunk > 0 {
-		wrap(&b, "", "  ", strings.TrimSuffix(s.Matters(), ":")+s.drawn(), columns)
+		wrap(&b, "", "  ", strings.TrimSuffix(s.ChoicesLeftText(), ":")+s.describeSetup(), columns)
 	}
 	rows := s.summaryRows(r)
 	times, lanes := 0, 0
@@ -56,11 +56,11 @@ func (s Story) Summary(columns int) string {
 	return b.String()
 }
 
-// drawn describes the choices that shrinking has left and that were made before the first step: they are settings of
-// the run, not events.
-func (s Story) drawn() string {
+// describeSetup describes the choices that shrinking has left and that were made before the first step: they are
+// settings of the run, not events.
+func (s Story) describeSetup() string {
 	var texts []string
-	for _, c := range s.decisive() {
+	for _, c := range s.remainingChoices() {
 		if c.Step == 0 {
 			texts = append(texts, c.Text)
 		}

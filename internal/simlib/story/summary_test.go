@@ -13,7 +13,7 @@ import (
 
 // In a summary, ">" marks a choice of the simulator, such as a delay, and "!" marks the failure.
 func TestASummaryMarksChoiceAndFailureAndFitsItsWidth(t *testing.T) {
-	s := backpressure()
+	s := backpressureStory()
 	s.Outcome.Trace = append(s.Outcome.Trace, trace.Event{ID: 8, Step: 1204, At: at(14200), Kind: trace.Fail, Cause: 7})
 	s.Outcome.Choices = []trace.Choice{{
 		Key: "stall g1#0/push 0", Answer: 4, Step: 1180, At: at(14050), Lane: "g1/push", Text: "is delayed by 150ms",

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// atomics checks what a function stores in atomic variables. Storing a value that was computed from an earlier
+// checkAtomics checks what a function stores in atomic variables. Storing a value that was computed from an earlier
 // load loses what others store in between. No schedule of a World interrupts the two operations, and the race
 // detector does not report them, so no other check finds this. A maximum or minimum of two values is allowed,
 // because usually only one task stores it.
-func (v *checker) atomics(function *ast.FuncDecl) {
+func (v *checker) checkAtomics(function *ast.FuncDecl) {
 	if function.Body == nil {
 		return
 	}

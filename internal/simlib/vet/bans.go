@@ -46,7 +46,7 @@ const (
 // bannedSymbols returns the banned functions, methods, types and variables.
 func bannedSymbols() []ban {
 	return slices.Concat(clocks(), cancellations(), blocking(), randomnessAndRuntime(), inputAndOutput(), web(),
-		libraries())
+		libraryBans())
 }
 
 func clocks() []ban {

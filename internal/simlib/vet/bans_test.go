@@ -45,7 +45,7 @@ func TestEveryBanIsPlanted(t *testing.T) {
 	require.NoError(t, err)
 	for _, b := range bannedSymbols() {
 		if strings.HasPrefix(b.symbol, "log/slog.") || strings.HasSuffix(b.symbol, ".*") ||
-			slices.Contains(libraries(), b) {
+			slices.Contains(libraryBans(), b) {
 			continue // one example stands for all such symbols, and the test data imports no third-party library
 		}
 		symbol := strings.NewReplacer("(", `\(`, ")", `\)`, "*", `\*`).Replace(b.symbol)

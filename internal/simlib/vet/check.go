@@ -85,12 +85,12 @@ func testTasks(p Package) (reports []report) {
 	files = slices.DeleteFunc(files, func(f *ast.File) bool { return ast.IsGenerated(f) || !isTest(p.Fset, f) })
 	var tasks []*ast.BlockStmt
 	for _, f := range files {
-		tasks = append(tasks, quickFile{f, importNames(f)}.tasks(f)...)
+		tasks = append(tasks, untypedFile{f, importNames(f)}.tasks(f)...)
 	}
 	if len(tasks) == 0 {
 		return nil
 	}
-	v := &checker{fset: p.Fset, pkg: p.Types, info: p.Info, uses: true}
+	v := &checker{fset: p.Fset, pkg: p.Types, info: p.Info, reportsUses: true}
 	for _, r := range v.vet(p.Files, files) {
 		inTask := slices.ContainsFunc(tasks, func(task *ast.BlockStmt) bool {
 			return task.Pos() <= r.pos && r.pos < task.End()

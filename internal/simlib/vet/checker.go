@@ -17,12 +17,12 @@ func (r report) finding(at token.Position) Finding { return Finding{at, r.messag
 
 // A checker is the check of one package.
 type checker struct {
-	fset    *token.FileSet
-	pkg     *types.Package
-	info    *types.Info
-	uses    bool // report the uses of banned packages, too, not only their imports
-	symbols map[string]ban
-	reports []report
+	fset        *token.FileSet
+	pkg         *types.Package
+	info        *types.Info
+	reportsUses bool // report the uses of banned packages, too, not only their imports
+	symbols     map[string]ban
+	reports     []report
 }
 
 // vet checks the selected files of a package, in file order. It needs all files of the package to find the writes
@@ -36,9 +36,9 @@ func (v *checker) vet(all, selected []*ast.File) []report {
 	var reports []report
 	for _, file := range selected {
 		v.reports = nil
-		v.imports(file)
-		v.symbolsAndSyntax(file)
-		v.packageVariables(file, writes)
+		v.checkImports(file)
+		v.checkSymbolsAndSyntax(file)
+		v.checkPackageVariables(file, writes)
 		reports = append(reports, applyExceptions(v.fset, file, v.reports)...)
 	}
 	slices.SortStableFunc(reports, func(a, b report) int { return int(a.pos) - int(b.pos) })
@@ -49,20 +49,20 @@ func (v *checker) report(at ast.Node, found violation) {
 	v.reports = append(v.reports, report{at.Pos(), found})
 }
 
-// symbolsAndSyntax visits every node of a file once.
-func (v *checker) symbolsAndSyntax(file *ast.File) {
+// checkSymbolsAndSyntax visits every node of a file once.
+func (v *checker) checkSymbolsAndSyntax(file *ast.File) {
 	ast.PreorderStack(file, nil, func(n ast.Node, stack []ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.Ident:
-			v.symbol(n, stack)
+			v.checkSymbol(n, stack)
 		case *ast.RangeStmt:
-			v.rangeOver(n, stack)
+			v.checkRange(n, stack)
 		case *ast.FuncDecl:
-			v.atomics(n)
+			v.checkAtomics(n)
 		case *ast.CallExpr:
-			v.format(n)
+			v.checkFormat(n)
 		default:
-			v.syntax(n, stack)
+			v.checkSyntax(n, stack)
 		}
 		return true
 	})

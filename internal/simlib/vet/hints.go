@@ -19,7 +19,7 @@ const (
 // Hints returns the findings of [Quick], the check without type information, that can cause a symptom, in the code that
 // a test function reaches.
 func Hints(folder, test string, symptom Symptom) []Finding {
-	return slices.DeleteFunc(quickIn(folder, test), func(f Finding) bool { return !f.violation.causes(symptom) })
+	return slices.DeleteFunc(quickFindings(folder, test), func(f Finding) bool { return !f.violation.causes(symptom) })
 }
 
 func (v violation) causes(symptom Symptom) bool {
@@ -35,7 +35,7 @@ func (v violation) causes(symptom Symptom) bool {
 
 // code is a part of a file.
 type code struct {
-	file quickFile
+	file untypedFile
 	ast.Node
 }
 
@@ -62,7 +62,7 @@ func holdsFunctions(value ast.Expr) bool {
 
 // reachedFrom returns the roots, and all functions, methods and variables of the files that the roots refer to by name,
 // directly or indirectly.
-func reachedFrom(roots []code, files []quickFile) []code {
+func reachedFrom(roots []code, files []untypedFile) []code {
 	declared := map[string][]code{}
 	for _, f := range files {
 		for _, d := range f.Decls {

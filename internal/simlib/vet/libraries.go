@@ -1,7 +1,7 @@
 package vet
 
-// libraries returns the banned symbols of common libraries whose other parts may be used in a World.
-func libraries() (bans []ban) {
+// libraryBans returns the banned symbols of common libraries whose other parts may be used in a World.
+func libraryBans() (bans []ban) {
 	add := func(prefix, instead string, why reason, names ...string) {
 		for _, name := range names {
 			bans = append(bans, ban{prefix + name, instead, why})

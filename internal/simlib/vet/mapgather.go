@@ -37,7 +37,7 @@ func (t *iteration) isKey(e ast.Expr) bool {
 func (t *iteration) assign(s *ast.AssignStmt) {
 	if s.Tok == token.DEFINE {
 		for _, lhs := range s.Lhs {
-			t.freshIn(lhs)
+			t.markFresh(lhs)
 		}
 		return
 	}
@@ -159,7 +159,7 @@ func (t *iteration) atOwnKey(e ast.Expr, stack []ast.Node) bool {
 }
 
 // hasNoEffect reports whether a call certainly has no effect besides its result. Since package variables are banned, a
-// function that receives only values without references (see isPlain) cannot reach anything to change.
+// function that receives only values without references (see hasNoReferences) cannot reach anything to change.
 func (t *iteration) hasNoEffect(call *ast.CallExpr) bool {
 	if t.v.info.Types[call.Fun].IsType() || t.builtinName(call) != "" {
 		return true
@@ -170,7 +170,7 @@ func (t *iteration) hasNoEffect(call *ast.CallExpr) bool {
 		id = f
 	case *ast.SelectorExpr:
 		id = f.Sel
-		if s := t.v.info.Selections[f]; s != nil && (s.Kind() != types.MethodVal || !isPlain(s.Recv())) {
+		if s := t.v.info.Selections[f]; s != nil && (s.Kind() != types.MethodVal || !hasNoReferences(s.Recv())) {
 			return false
 		}
 	default:
@@ -179,7 +179,7 @@ func (t *iteration) hasNoEffect(call *ast.CallExpr) bool {
 	if _, declared := t.v.info.Uses[id].(*types.Func); !declared {
 		return false
 	}
-	return !slices.ContainsFunc(call.Args, func(a ast.Expr) bool { return !isPlain(t.v.info.TypeOf(a)) })
+	return !slices.ContainsFunc(call.Args, func(a ast.Expr) bool { return !hasNoReferences(t.v.info.TypeOf(a)) })
 }
 
 func calledName(e ast.Expr) string {

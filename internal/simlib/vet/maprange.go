@@ -6,9 +6,9 @@ import (
 	"go/types"
 )
 
-// orderFault describes how the result of a range over a map may depend on the order of iteration; "" if it
+// orderDependence describes how the result of a range over a map may depend on the order of iteration; "" if it
 // cannot. It accepts a few known patterns and rejects everything else.
-func (v *checker) orderFault(loop *ast.RangeStmt, body *ast.BlockStmt) string {
+func (v *checker) orderDependence(loop *ast.RangeStmt, body *ast.BlockStmt) string {
 	t := &iteration{
 		v: v, key: rangeVariable(v.info, loop.Key),
 		fresh: map[types.Object]bool{}, gathered: map[string]string{}, targets: map[ast.Expr]bool{},
@@ -77,8 +77,8 @@ func (t *iteration) statement(s ast.Stmt) {
 		t.block(s.Body)
 		t.statement(s.Else)
 	case *ast.RangeStmt: // the range over the inner value is checked as a separate loop
-		t.freshIn(s.Key)
-		t.freshIn(s.Value)
+		t.markFresh(s.Key)
+		t.markFresh(s.Value)
 		t.block(s.Body)
 	case *ast.BranchStmt:
 		if s.Tok != token.CONTINUE {
@@ -97,8 +97,8 @@ func (t *iteration) statement(s ast.Stmt) {
 	}
 }
 
-// freshIn records the variable that an inner range declares in e. An assignment to an existing variable is a fault.
-func (t *iteration) freshIn(e ast.Expr) {
+// markFresh records the variable that an inner range declares in e. An assignment to an existing variable is a fault.
+func (t *iteration) markFresh(e ast.Expr) {
 	if id, ok := e.(*ast.Ident); ok && t.v.info.Defs[id] != nil {
 		t.fresh[t.v.info.Defs[id]] = true
 	} else if ok && id.Name != "_" {

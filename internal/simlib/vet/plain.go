@@ -2,9 +2,9 @@ package vet
 
 import "go/types"
 
-// isPlain reports whether a value of type t contains no reference through which something else could be reached
+// hasNoReferences reports whether a value of type t contains no reference through which something else could be reached
 // or changed: numbers, strings, booleans, and structs and arrays of them. A time.Time counts as plain.
-func isPlain(t types.Type) bool {
+func hasNoReferences(t types.Type) bool {
 	if named := namedType(t); named != nil && named == types.Unalias(t) && isTime(named) {
 		return true
 	}
@@ -12,10 +12,10 @@ func isPlain(t types.Type) bool {
 	case *types.Basic:
 		return u.Kind() != types.UnsafePointer
 	case *types.Array:
-		return isPlain(u.Elem())
+		return hasNoReferences(u.Elem())
 	case *types.Struct:
 		for field := range u.Fields() {
-			if !isPlain(field.Type()) {
+			if !hasNoReferences(field.Type()) {
 				return false
 			}
 		}

@@ -17,16 +17,16 @@ import (
 // variables that are initialized with a random number or the time. It takes milliseconds, because it needs no types, so
 // a failing test can afford to call it for a hint. [Check] also finds locks, channels, the order of maps and shared
 // state.
-func Quick(folder string) []Finding { return quickIn(folder, "") }
+func Quick(folder string) []Finding { return quickFindings(folder, "") }
 
-// quickIn is Quick for the code that a function reaches, or for all code if function is empty.
-func quickIn(folder, function string) []Finding {
+// quickFindings is Quick for the code that a function reaches, or for all code if function is empty.
+func quickFindings(folder, function string) []Finding {
 	paths, _ := filepath.Glob(filepath.Join(folder, "*.go")) // the pattern is valid
 	q := quick{fset: token.NewFileSet(), drawn: map[string]report{}, used: map[string]bool{}}
-	var files []quickFile
+	var files []untypedFile
 	for _, path := range paths {
 		if parsed, err := parser.ParseFile(q.fset, path, nil, parser.ParseComments); err == nil {
-			files = append(files, quickFile{parsed, importNames(parsed)})
+			files = append(files, untypedFile{parsed, importNames(parsed)})
 		}
 	}
 	for _, f := range files {
@@ -70,7 +70,7 @@ type quick struct {
 	reports []report
 }
 
-type quickFile struct {
+type untypedFile struct {
 	*ast.File
 	imports map[string]string // paths, by the names that the file uses for them
 }
@@ -92,7 +92,7 @@ func importNames(file *ast.File) map[string]string {
 }
 
 // drawnVariables adds to q.drawn the package variables that are initialized with a random number or the time.
-func (q *quick) drawnVariables(f quickFile) {
+func (q *quick) drawnVariables(f untypedFile) {
 	for _, declared := range f.Decls {
 		variables, ok := declared.(*ast.GenDecl)
 		if !ok || variables.Tok != token.VAR {
@@ -106,7 +106,7 @@ func (q *quick) drawnVariables(f quickFile) {
 	}
 }
 
-func (q *quick) drawnVariable(f quickFile, spec *ast.ValueSpec, i int, value ast.Expr) {
+func (q *quick) drawnVariable(f untypedFile, spec *ast.ValueSpec, i int, value ast.Expr) {
 	ast.Inspect(value, func(n ast.Node) bool {
 		if _, isFunction := n.(*ast.FuncLit); isFunction {
 			return false
@@ -147,7 +147,7 @@ func (q *quick) examine(c code) {
 }
 
 // tasks returns the bodies of the outermost functions in a part of the file that take a core.Env.
-func (f quickFile) tasks(part ast.Node) (bodies []*ast.BlockStmt) {
+func (f untypedFile) tasks(part ast.Node) (bodies []*ast.BlockStmt) {
 	ast.Inspect(part, func(n ast.Node) bool {
 		kind, body := (*ast.FuncType)(nil), (*ast.BlockStmt)(nil)
 		switch n := n.(type) {
@@ -165,10 +165,10 @@ func (f quickFile) tasks(part ast.Node) (bodies []*ast.BlockStmt) {
 	return bodies
 }
 
-func (f quickFile) isEnv(t ast.Expr) bool { return f.importedAs(t) == corePath+".Env" }
+func (f untypedFile) isEnv(t ast.Expr) bool { return f.importedAs(t) == corePath+".Env" }
 
 // importedAs returns the name of what a node selects from an imported package, such as "net/http.Get", or "".
-func (f quickFile) importedAs(n ast.Node) string {
+func (f untypedFile) importedAs(n ast.Node) string {
 	if selector, ok := n.(*ast.SelectorExpr); ok {
 		if of, ok := selector.X.(*ast.Ident); ok && f.imports[of.Name] != "" {
 			return f.imports[of.Name] + "." + selector.Sel.Name
@@ -182,7 +182,7 @@ const corePath = "github.com/windtunnel/windtunnel/core"
 
 // banned returns the ban that applies to the symbol which a syntax node uses. It ignores bans of symbols that cannot
 // make runs differ.
-func (f quickFile) banned(n ast.Node) (b ban, symbol string, banned bool) {
+func (f untypedFile) banned(n ast.Node) (b ban, symbol string, banned bool) {
 	symbol = cmp.Or(f.importedAs(n), f.timeoutOfClient(n), f.methodOfLibrary(n))
 	if symbol == "" || slices.Contains(allowedSymbols(), symbol) {
 		return ban{}, "", false
@@ -199,7 +199,7 @@ func (f quickFile) banned(n ast.Node) (b ban, symbol string, banned bool) {
 }
 
 // timeoutOfClient returns clientTimeout if a node is a literal of an http.Client with that field.
-func (f quickFile) timeoutOfClient(n ast.Node) string {
+func (f untypedFile) timeoutOfClient(n ast.Node) string {
 	if literal, ok := n.(*ast.CompositeLit); ok && f.importedAs(literal.Type) == "net/http.Client" {
 		for _, element := range literal.Elts {
 			if field, ok := element.(*ast.KeyValueExpr); ok && types.ExprString(field.Key) == "Timeout" {
@@ -213,7 +213,7 @@ func (f quickFile) timeoutOfClient(n ast.Node) string {
 // methodOfLibrary returns the banned method that a syntax node calls, or "". Without type information, it matches by
 // name against the banned methods of the libraries that the file imports. The Wait methods of package core are told
 // apart by their arguments: core.Signal.Wait has two, and core.Group.Wait has none.
-func (f quickFile) methodOfLibrary(n ast.Node) string {
+func (f untypedFile) methodOfLibrary(n ast.Node) string {
 	call, ok := n.(*ast.CallExpr)
 	if !ok {
 		return ""
@@ -223,7 +223,7 @@ func (f quickFile) methodOfLibrary(n ast.Node) string {
 		return ""
 	}
 	for _, spec := range f.Imports {
-		for _, b := range libraries() {
+		for _, b := range libraryBans() {
 			isOfImport := strings.HasPrefix(b.symbol, "(*"+strings.Trim(spec.Path.Value, `"`)+".")
 			if isOfImport && strings.HasSuffix(b.symbol, ")."+method.Sel.Name) {
 				return b.symbol

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// imports checks a file's imports against the packages that are banned completely.
-func (v *checker) imports(file *ast.File) {
+// checkImports checks a file's imports against the packages that are banned completely.
+func (v *checker) checkImports(file *ast.File) {
 	for _, spec := range file.Imports {
 		path, err := strconv.Unquote(spec.Path.Value)
 		if err != nil {
@@ -32,8 +32,8 @@ func importBan(path string) (ban, bool) {
 	return ban{}, false
 }
 
-// symbol checks one use of a name.
-func (v *checker) symbol(id *ast.Ident, stack []ast.Node) {
+// checkSymbol checks one use of a name.
+func (v *checker) checkSymbol(id *ast.Ident, stack []ast.Node) {
 	obj := v.info.Uses[id]
 	if builtin, ok := obj.(*types.Builtin); ok {
 		v.builtin(id, builtin.Name())
@@ -56,7 +56,7 @@ func (v *checker) symbol(id *ast.Ident, stack []ast.Node) {
 	b, banned := v.symbols[name]
 	if !banned && isFunctionOrVariable(obj) && !slices.Contains(allowedSymbols(), name) {
 		b, banned = v.symbols[obj.Pkg().Path()+".*"]
-		if !banned && v.uses {
+		if !banned && v.reportsUses {
 			b, banned = importBan(obj.Pkg().Path())
 		}
 	}

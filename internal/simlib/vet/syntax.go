@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// syntax checks for statements and types that leave a decision to the Go scheduler. The cases of a select are
+// checkSyntax checks for statements and types that leave a decision to the Go scheduler. The cases of a select are
 // covered by the report on the select.
-func (v *checker) syntax(n ast.Node, stack []ast.Node) {
+func (v *checker) checkSyntax(n ast.Node, stack []ast.Node) {
 	if isInSelectCase(n, stack) {
 		return
 	}
@@ -48,8 +48,8 @@ func isInSelectCase(n ast.Node, stack []ast.Node) bool {
 
 var pointerVerb = regexp.MustCompile(`%[-+# 0]*[0-9.*]*p`)
 
-// format searches for "%p" in the constant arguments of formatting functions.
-func (v *checker) format(call *ast.CallExpr) {
+// checkFormat searches for "%p" in the constant arguments of formatting functions.
+func (v *checker) checkFormat(call *ast.CallExpr) {
 	var name string
 	switch f := ast.Unparen(call.Fun).(type) {
 	case *ast.Ident:
@@ -71,13 +71,13 @@ func (v *checker) format(call *ast.CallExpr) {
 	}
 }
 
-// rangeOver checks a range statement over a channel or a map.
-func (v *checker) rangeOver(loop *ast.RangeStmt, stack []ast.Node) {
+// checkRange checks a range statement over a channel or a map.
+func (v *checker) checkRange(loop *ast.RangeStmt, stack []ast.Node) {
 	switch {
 	case hasTerm[*types.Chan](v.info.TypeOf(loop.X)):
 		v.report(loop, newViolation("range over a channel", "Mailbox.Take", reasonScheduler))
 	case hasTerm[*types.Map](v.info.TypeOf(loop.X)):
-		if fault := v.orderFault(loop, enclosingBody(stack)); fault != "" {
+		if fault := v.orderDependence(loop, enclosingBody(stack)); fault != "" {
 			const what = "range over a map"
 			found := newViolation(what+" that "+fault, sortedKeys, reasonMapOrder)
 			found.what = what

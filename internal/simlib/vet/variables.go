@@ -6,8 +6,8 @@ import (
 	"go/types"
 )
 
-// packageVariables checks a file's package variables. It allows sentinels and tables that nobody writes.
-func (v *checker) packageVariables(file *ast.File, written map[types.Object]bool) {
+// checkPackageVariables checks a file's package variables. It allows sentinels and tables that nobody writes.
+func (v *checker) checkPackageVariables(file *ast.File, written map[types.Object]bool) {
 	for _, decl := range file.Decls {
 		group, ok := decl.(*ast.GenDecl)
 		if !ok || group.Tok != token.VAR {
@@ -53,11 +53,11 @@ func (v *checker) isTable(name *ast.Ident, written map[types.Object]bool) bool {
 	}
 	switch t := obj.Type().Underlying().(type) {
 	case *types.Slice:
-		return isPlain(t.Elem())
+		return hasNoReferences(t.Elem())
 	case *types.Map:
-		return isPlain(t.Elem())
+		return hasNoReferences(t.Elem())
 	default:
-		return isPlain(obj.Type()) || isSafeLibraryValue(obj.Type())
+		return hasNoReferences(obj.Type()) || isSafeLibraryValue(obj.Type())
 	}
 }
 
@@ -147,5 +147,5 @@ func pointerMethodOnValue(s *types.Selection) bool {
 // copies reports whether passing on the value gives no access to the variable.
 func (v *checker) copies(use ast.Expr) bool {
 	t := v.info.TypeOf(use)
-	return t != nil && (isPlain(t) || isSafeLibraryValue(t))
+	return t != nil && (hasNoReferences(t) || isSafeLibraryValue(t))
 }

@@ -82,8 +82,8 @@ func (g *Jobs) Compete() { g.features = []feature{placement, queueing} }
 // CompeteForCores is like Compete for jobs that share their target and have the same priority.
 func (g *Jobs) CompeteForCores() { g.features = []feature{placement} }
 
-// with draws one of the values if the run has a feature, and otherwise returns the first value.
-func with[T any](g *Jobs, f feature, name string, values ...T) T {
+// drawIf draws one of the values if the run has a feature, and otherwise returns the first value.
+func drawIf[T any](g *Jobs, f feature, name string, values ...T) T {
 	if !slices.Contains(g.features, f) {
 		return values[0]
 	}
@@ -95,12 +95,12 @@ func (g *Jobs) Job(name string) protocol.JobSpec {
 	g.label = name
 	spec := protocol.JobSpec{Name: name, Criteria: "criteria of " + name, Workflows: g.workflows()}
 	g.label = name
-	spec.Measure = with(g, settings, "has thresholds", false, true)
-	spec.WarmUp = with(g, settings, "warms up for", 0, 0, time.Second)
+	spec.Measure = drawIf(g, settings, "has thresholds", false, true)
+	spec.WarmUp = drawIf(g, settings, "warms up for", 0, 0, time.Second)
 	for dc := range g.shape.Datacenters {
 		spec.Datacenters = append(spec.Datacenters, topo.Datacenter(dc))
 	}
-	switch with(g, placement, "runs", "everywhere", "in reverse order", "in the last", "in the first",
+	switch drawIf(g, placement, "runs", "everywhere", "in reverse order", "in the last", "in the first",
 		"where the gate says") {
 	case "in reverse order":
 		slices.Reverse(spec.Datacenters)
@@ -111,12 +111,12 @@ func (g *Jobs) Job(name string) protocol.JobSpec {
 	case "where the gate says":
 		spec.Datacenters = nil
 	}
-	spec.Priority = with(g, queueing, "priority", uint32(0), 1, 5, 9)
-	spec.ShareTarget = with(g, queueing, "shares", true, false, false)
-	spec.LostWorkers = with(g, placement, "lost workers", protocol.LostRedispatch, protocol.LostRedispatch,
+	spec.Priority = drawIf(g, queueing, "priority", uint32(0), 1, 5, 9)
+	spec.ShareTarget = drawIf(g, queueing, "shares", true, false, false)
+	spec.LostWorkers = drawIf(g, placement, "lost workers", protocol.LostRedispatch, protocol.LostRedispatch,
 		protocol.LostDegrade, protocol.LostFail)
-	spec.AcceptLost = with(g, placement, "accepts lost", false, true)
-	if with(g, settings, "has windows", false, true) {
+	spec.AcceptLost = drawIf(g, placement, "accepts lost", false, true)
+	if drawIf(g, settings, "has windows", false, true) {
 		spec.Windows = stats.DefaultConfig()
 		spec.Windows.Size, spec.Windows.Held = 500*time.Millisecond, 1024
 	}
@@ -131,7 +131,7 @@ func (g *Jobs) limit(spec *protocol.JobSpec) {
 	takes := jobspec.LoadDuration(spec.Workflows)
 	margin := check.Draw(g.run, g.label+" margin", g.margins...)
 	spec.Deadline, spec.ResultWait = takes+margin, max(20*s, margin-5*s)
-	switch with(g, limits, "deadline", "ample", "the gate's", "near", "extended", "extended", "extended in vain") {
+	switch drawIf(g, limits, "deadline", "ample", "the gate's", "near", "extended", "extended", "extended in vain") {
 	case "the gate's":
 		spec.Deadline, spec.ResultWait = 0, 0
 	case "near":
@@ -141,9 +141,9 @@ func (g *Jobs) limit(spec *protocol.JobSpec) {
 	case "extended in vain":
 		spec.Deadline, spec.Extension, spec.Extensions = max(takes-3*s, s)+time.Millisecond, 2*s, 2
 	}
-	spec.ResultWait = with(g, limits, "result wait", spec.ResultWait, spec.ResultWait, 4*s)
-	spec.QueueWait = with(g, limits, "queue wait", 0, 0, 2*s, 8*s)
-	spec.Stuck = with(g, limits, "stuck after", 0, 2*s)
+	spec.ResultWait = drawIf(g, limits, "result wait", spec.ResultWait, spec.ResultWait, 4*s)
+	spec.QueueWait = drawIf(g, limits, "queue wait", 0, 0, 2*s, 8*s)
+	spec.Stuck = drawIf(g, limits, "stuck after", 0, 2*s)
 	if slices.ContainsFunc(spec.Workflows, func(w protocol.WorkflowSpec) bool { return w.Engine == Stalled }) {
 		spec.Stuck = check.Draw(g.run, g.label+" stalls for", 2*s, 4*s, spec.Stuck)
 	}
@@ -152,7 +152,7 @@ func (g *Jobs) limit(spec *protocol.JobSpec) {
 // spoil makes some jobs invalid, or gives them needs that the cluster cannot meet.
 func (g *Jobs) spoil(spec *protocol.JobSpec) {
 	w := &spec.Workflows[0]
-	switch with(g, mistakes, "has", "", "", "", "", "", "a change", "a cycle", "too many cores", "another datacenter") {
+	switch drawIf(g, mistakes, "has", "", "", "", "", "", "a change", "a cycle", "too many cores", "another datacenter") {
 	case "a change":
 		w.Plan.Changes = []load.Change{{At: time.Millisecond, Rate: load.PerSecond(1)}, {Action: load.Pause}}
 	case "a cycle":
@@ -168,25 +168,25 @@ func (g *Jobs) spoil(spec *protocol.JobSpec) {
 // workflows draws workflows, and what they wait for.
 func (g *Jobs) workflows() (all []protocol.WorkflowSpec) {
 	job := g.label
-	after := with(g, dependencies, "workflows after", [][]string{nil}, [][]string{nil, {"a"}}, [][]string{nil, {"a"}},
+	after := drawIf(g, dependencies, "workflows after", [][]string{nil}, [][]string{nil, {"a"}}, [][]string{nil, {"a"}},
 		[][]string{nil, nil}, [][]string{nil, nil, {"a", "b"}}, [][]string{nil, {"a"}, {"a"}, {"c", "b"}},
 		[][]string{nil, nil, {"a"}, {"b"}}, [][]string{{"b"}, nil})
 	for i := range after {
 		w := protocol.WorkflowSpec{Name: string(rune('a' + i)), After: after[i]}
 		g.label = job + "/" + w.Name
-		w.Engine = with(g, failures, "engine", "scripted", "scripted", "scripted", "scripted", "scripted", Broken,
+		w.Engine = drawIf(g, failures, "engine", "scripted", "scripted", "scripted", "scripted", "scripted", Broken,
 			BrokenInA, Stalled, StalledInA, Refused)
 		most := g.shape.Cores * uint32(g.shape.Workers)
-		w.Cores = with(g, placement, "cores", min(uint32(g.shape.Workers), most/uint32(len(after))+1, most), 1,
+		w.Cores = drawIf(g, placement, "cores", min(uint32(g.shape.Workers), most/uint32(len(after))+1, most), 1,
 			min(3, most), most)
 		w.Plan, w.Target = g.plan(len(after) > 2), g.target(w.After)
-		w.Tags = with(g, settings, "tags", nil, []load.Tag{{Name: "team", Value: job}})
-		g.iterate(&w)
+		w.Tags = drawIf(g, settings, "tags", nil, []load.Tag{{Name: "team", Value: job}})
+		g.drawIteration(&w)
 		all = append(all, w)
 	}
 	g.label = job
 	// A plan that is not Closed has a rate instead of users. Mix divides that rate by weights.
-	if len(all) == 1 && !all[0].Plan.Closed && with(g, plans, "is a mix", false, false, true) {
+	if len(all) == 1 && !all[0].Plan.Closed && drawIf(g, plans, "is a mix", false, false, true) {
 		parts, _ := all[0].Plan.Mix([]uint32{2, 1}) // the weights are valid
 		all = append(all, all[0])
 		all[0].Plan, all[1].Plan, all[1].Name, all[1].Cores = parts[0], parts[1], "b", 1
@@ -201,7 +201,7 @@ func (g *Jobs) plan(short bool) load.Plan {
 		d = check.Draw(g.run, g.label+" duration", g.durations...)
 	}
 	p := load.Plan{Rate: load.PerSecond(rate), Duration: d}
-	switch with(g, plans, "plan", "constant", "in two seconds", "stages", "random", "continued", "users",
+	switch drawIf(g, plans, "plan", "constant", "in two seconds", "stages", "random", "continued", "users",
 		"iterations") {
 	case "in two seconds":
 		p.Rate = load.Rate{Count: 2*rate + 1, Per: 2 * time.Second}

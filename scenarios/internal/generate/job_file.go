@@ -79,9 +79,10 @@ func NewJobFile(run *check.Run, datacenters []string, cores int, duration time.D
 	return f
 }
 
-// Widen draws the remaining keys that a job file can have. A test fails if some key, or some figure of a threshold, is
-// never drawn. If models is not empty, the model is drawn from that list. Set HasSequel, HasTwin and HasLogin first.
-func (f *JobFile) Widen(run *check.Run, models []Model, mayHaveSteps bool) {
+// DrawOtherKeys draws the remaining keys that a job file can have. A test fails if some key, or some figure of a
+// threshold, is never drawn. If models is not empty, the model is drawn from that list. Set HasSequel, HasTwin and
+// HasLogin first.
+func (f *JobFile) DrawOtherKeys(run *check.Run, models []Model, mayHaveSteps bool) {
 	const ms, s = time.Millisecond, time.Second
 	if len(models) == 0 {
 		models = []Model{ConstantRate, ConstantRate, Ramp, Poisson, Users, Users, Spike, Iterations}

@@ -45,7 +45,7 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 			file = NewJobFile(r, []string{"dc-a", "dc-b"}, 2, 16*time.Second)
 			// "twin", "sequel" and "login" are optional workflows that run beside, after and before the main workflow.
 			file.HasTwin, file.HasSequel, file.HasLogin = seed%2 == 0, seed%3 == 0, seed%5 == 0
-			file.Widen(r, nil, true)
+			file.DrawOtherKeys(r, nil, true)
 		})
 		// IsShared says that the twin and the main workflow share one load by weights.
 		if file.HasTwin && file.Model == ConstantRate && !file.IsShared {

@@ -22,14 +22,14 @@ const Forbidden = "bank"
 func (g *Jobs) target(after []string) load.Target {
 	t := load.Target{
 		Method: "GET", Timeout: time.Second,
-		URL: with(g, queueing, "target", "http://shop/", "http://SHOP:80/", "https://shop/", "http://shop:81/",
+		URL: drawIf(g, queueing, "target", "http://shop/", "http://SHOP:80/", "https://shop/", "http://shop:81/",
 			"http://"+Forbidden+"/"),
 		Provide: []load.Provide{{Name: "token", Header: "X-Token"}},
 	}
 	for _, name := range after {
 		t.URL += strings.ReplaceAll("${w.token}/${w.sent}/${w.ok}/${w.failed}/", "w.", name+".")
 	}
-	if !with(g, settings, "has settings", false, true) {
+	if !drawIf(g, settings, "has settings", false, true) {
 		return t
 	}
 	t.Method, t.TypedBody, t.Body = "POST", true, []byte(`{"key": "${key}"}`)
@@ -55,9 +55,9 @@ func (g *Jobs) target(after []string) load.Target {
 	return t
 }
 
-// iterate gives some workflows rows of data, generated values and steps.
-func (g *Jobs) iterate(w *protocol.WorkflowSpec) {
-	kind := with(g, iterations, "iterates", "not", "over rows", "over a file", "in steps", "in steps")
+// drawIteration gives some workflows rows of data, generated values and steps.
+func (g *Jobs) drawIteration(w *protocol.WorkflowSpec) {
+	kind := drawIf(g, iterations, "iterates", "not", "over rows", "over a file", "in steps", "in steps")
 	if kind == "not" {
 		return
 	}
@@ -82,7 +82,7 @@ func (g *Jobs) iterate(w *protocol.WorkflowSpec) {
 		}
 		i.Steps[0].RenewOn, i.Steps[1].Tries, i.Steps[1].TryPause = "401", 3, 100*time.Millisecond
 		if w.Plan.Closed {
-			i.Steps[0].Every = with(g, iterations, "logs in every", 0, time.Second)
+			i.Steps[0].Every = drawIf(g, iterations, "logs in every", 0, time.Second)
 		}
 	}
 	w.Target.Iteration = i

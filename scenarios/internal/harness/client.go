@@ -11,12 +11,12 @@ func (c *Cluster) NewClient(env core.Env, name string, first int) (*client.Clien
 	config := client.DefaultConfig()
 	config.Listen, config.Gate = c.Host.Address(name), c.gateAddresses(first)
 	c.Client(&config) // lets the scenario adjust the configuration
-	c.certify(name, "client")
+	c.issueCertificate(name, "client")
 	made, err := client.New(env, config)
 	if err != nil {
 		return nil, err
 	}
-	c.record(name, made)
+	c.recordRole(name, made)
 	c.Audit.RecordClient(made, name, &config)
 	env.Go("client", func() {
 		if err := made.Run(); err != nil {

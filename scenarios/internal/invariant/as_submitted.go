@@ -66,7 +66,7 @@ func (c *asSubmitted) Observe(o check.Observation) error {
 		c.job(f.Job).shared = &f.Shared
 	case fact.LoadAccepted:
 		if j := c.job(f.Stream.Job); f.Stream.Attempt == 1 && j.running > 0 {
-			j.load = c.start(topo.Gate, o.At)
+			j.load = c.startStopwatch(topo.Gate, o.At)
 		}
 	case fact.WorkflowMoved:
 		c.workflowMoved(c.job(f.Job), f, o.At)
@@ -97,8 +97,8 @@ func (c *asSubmitted) workflowMoved(j *statedJob, f fact.WorkflowMoved, at time.
 
 // stopLoad records how long the workflows of a job ran, once the last of them has stopped.
 func (c *asSubmitted) stopLoad(j *statedJob, at time.Duration) {
-	if c.measured() && j.load.at > 0 {
-		j.took = max(j.took, c.taken(j.load, topo.Gate, at))
+	if c.canMeasure() && j.load.at > 0 {
+		j.took = max(j.took, c.netElapsed(j.load, topo.Gate, at))
 	}
 	j.load = stopwatch{}
 }
@@ -158,14 +158,14 @@ func (c *asSubmitted) checkStated(s *submittedJob, j *statedJob) error {
 // restart and while they cannot write. After a cancellation or a failure, the gate also waits for the workers' last
 // statistics, so the bound includes that wait.
 func (c *asSubmitted) checkDeadline(spec *protocol.JobSpec, j *statedJob) error {
-	if !c.measured() || c.audit.Shape.Durable() || spec.Deadline == 0 || j.took == 0 {
+	if !c.canMeasure() || c.audit.Shape.Durable() || spec.Deadline == 0 || j.took == 0 {
 		return nil
 	}
 	within := model.ExtendedDeadlines(spec, spec.Deadline)[min(j.extensions, spec.Extensions)]
 	if j.state == protocol.JobCancelled || j.state == protocol.JobFailed {
 		within += c.audit.Gate.CancelWait
 	}
-	if j.extensions > spec.Extensions || j.took > drifted(within)+deadlineSlack {
+	if j.extensions > spec.Extensions || j.took > withClockDrift(within)+deadlineSlack {
 		return fmt.Errorf("job %s ended %v, %v after its load had begun and with %d extensions: its client was "+
 			"promised %v", j.job, j.state, j.took, j.extensions, within)
 	}

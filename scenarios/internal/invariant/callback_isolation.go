@@ -52,7 +52,7 @@ type arrival struct {
 func newCallbackIsolation(a *Audit) check.Invariant {
 	c := &callbackIsolation{
 		timing: a.timing(),
-		bound:  drifted(min(a.Gate.PushInterval, gate.DefaultConfig().PushInterval)) + 100*time.Millisecond,
+		bound:  withClockDrift(min(a.Gate.PushInterval, gate.DefaultConfig().PushInterval)) + 100*time.Millisecond,
 		tasks:  map[taskKey]*delivery{}, lanes: map[string]*delivery{},
 	}
 	if a.World != nil && !a.WithoutCauses {
@@ -89,7 +89,7 @@ func (c *callbackIsolation) Observe(o check.Observation) error {
 		return c.deliver(c.subscriptions.get(subscriptionKey{session(f.Job), f.Subscription}), f, o)
 	case fact.CallbackEnded:
 		h := c.subscriptions.get(subscriptionKey{session(f.Job), f.Subscription})
-		h.calling, h.free = false, c.start(o.Node, o.At)
+		h.calling, h.free = false, c.startStopwatch(o.Node, o.At)
 	default:
 		return errIgnored
 	}
@@ -100,7 +100,7 @@ func (c *callbackIsolation) Observe(o check.Observation) error {
 func (c *callbackIsolation) queue(session sessionKey, number uint64, o check.Observation) {
 	for _, h := range c.subscriptions.order {
 		if h.key.sessionKey == session && !h.closed {
-			h.waiting = append(h.waiting, arrival{number, o.ID, c.start(o.Node, o.At)})
+			h.waiting = append(h.waiting, arrival{number, o.ID, c.startStopwatch(o.Node, o.At)})
 		}
 	}
 }
@@ -166,7 +166,7 @@ func (c *callbackIsolation) traceCauses(h *delivery, arrived, id uint64) error {
 
 // checkDelay returns an error if an idle subscription has waited too long for a push.
 func (c *callbackIsolation) checkDelay(h *delivery, at time.Duration) error {
-	if !c.measured() || h.calling || len(h.waiting) == 0 || !c.isRunning(h.key.life) {
+	if !c.canMeasure() || h.calling || len(h.waiting) == 0 || !c.isRunning(h.key.life) {
 		return nil
 	}
 	since := h.waiting[0].since
@@ -174,7 +174,7 @@ func (c *callbackIsolation) checkDelay(h *delivery, at time.Duration) error {
 		since = h.free
 	}
 	// The node's own delays do not count toward the time taken.
-	if taken := c.taken(since, h.key.node, at); taken > c.bound {
+	if taken := c.netElapsed(since, h.key.node, at); taken > c.bound {
 		return fmt.Errorf("%s: push %d of job %s waits for %s for %v, must be handed over within %v",
 			h.key.node, h.waiting[0].number, h.key.job, h.key.name, taken, c.bound)
 	}
@@ -183,7 +183,7 @@ func (c *callbackIsolation) checkDelay(h *delivery, at time.Duration) error {
 
 // Scan implements check.Scanner. It finds pushes that are never delivered.
 func (c *callbackIsolation) Scan() error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	for _, h := range c.subscriptions.order {

@@ -45,8 +45,8 @@ type gaugeOf struct {
 
 // holding is the number of cores that a shard holds.
 type holding struct {
-	of    shardOf
-	cores uint32
+	shardKey shardOf
+	cores    uint32
 }
 
 func newCapacity(a *Audit) *capacity {
@@ -77,7 +77,7 @@ func (c *capacity) Observe(o check.Observation) error {
 			return fmt.Errorf("queue %s of %s holds %d, its bound is %d", f.Name, o.Node, f.Len, f.Bound)
 		}
 	case fact.Pressure:
-		return c.press(by, f)
+		return c.checkPressure(by, f)
 	case fact.Level:
 		level := c.jobs.get(f.Job)
 		if *level != f.From || f.From == f.To {
@@ -122,17 +122,17 @@ func (c *capacity) free(by life, f fact.Freed) error {
 // forget checks that a manager has freed all cores of a job when it forgets it.
 func (c *capacity) forget(by life, job string) error {
 	for _, held := range c.shards.order {
-		if held.of.manager == by && held.of.job == job && held.cores > 0 {
+		if held.shardKey.manager == by && held.shardKey.job == job && held.cores > 0 {
 			return fmt.Errorf("%s forgot job %s, which holds %d cores for shard %d of %s", by.node, job,
-				held.cores, held.of.shard, held.of.workflow)
+				held.cores, held.shardKey.shard, held.shardKey.workflow)
 		}
 	}
 	return nil
 }
 
-// press checks the change of a gauge's level: it rises at once with the fill, but falls only when the fill is ten
-// percentage points below a threshold.
-func (c *capacity) press(by life, f fact.Pressure) error {
+// checkPressure checks the change of a gauge's level: it rises at once with the fill, but falls only when the fill is
+// ten percentage points below a threshold.
+func (c *capacity) checkPressure(by life, f fact.Pressure) error {
 	level := c.gauges.get(gaugeOf{by, f.Gauge})
 	if *level != f.From {
 		return fmt.Errorf("gauge %s of %s went from %v, it was at %v", f.Gauge, by.node, f.From, *level)

@@ -45,13 +45,13 @@ type streamTotals struct {
 
 // jobTotals is the accounting of a job, from the facts that the roles noted.
 type jobTotals struct {
-	job        string
-	applied    stats.Counts
-	unwindowed stats.Counts
-	windows    orderedMap[int64, windowTotals]
-	results    []fact.Ended
-	stated     []shareKey // the datacenters' shares whose result has arrived
-	forgotten  bool       // the gate has forgotten the job
+	job              string
+	applied          stats.Counts
+	unwindowed       stats.Counts
+	windows          orderedMap[int64, windowTotals]
+	results          []fact.Ended
+	sharesWithResult []shareKey // the datacenters' shares whose result has arrived
+	forgotten        bool       // the gate has forgotten the job
 }
 
 // windowTotals has the counts that were applied to a window, and the counts that were last taken from it.
@@ -83,7 +83,7 @@ func (c *conservation) Observe(o check.Observation) error {
 		return c.take(f)
 	case fact.ResultIn:
 		j := c.job(f.Job)
-		j.stated = append(j.stated, shareKey{f.Job, f.Workflow, f.Datacenter})
+		j.sharesWithResult = append(j.sharesWithResult, shareKey{f.Job, f.Workflow, f.Datacenter})
 	case fact.Ended:
 		return c.result(f)
 	default:
@@ -116,7 +116,7 @@ func (c *conservation) apply(f fact.Applied) error {
 		w.applied, _ = w.applied.Add(f.Delta)
 	}
 	truth := c.audit.Truth.Stream(f.Stream)
-	if counted := sampled(f.Cumulative); !within(counted, truth.Counts) {
+	if counted := seenByTap(f.Cumulative); !within(counted, truth.Counts) {
 		return fmt.Errorf("entry %d of %v counts (%v), executed was (%v)", f.N, f.Stream, counted, truth.Counts)
 	}
 	return nil
@@ -193,7 +193,7 @@ func (c *conservation) forget(node, what string) {
 // checkExact compares the counts of an attempt that has ended with the truth.
 func (c *conservation) checkExact(s stats.Stream, what string, counted stats.Counts) error {
 	truth := c.audit.Truth.Stream(s)
-	if got := sampled(counted); got != truth.Counts {
+	if got := seenByTap(counted); got != truth.Counts {
 		return fmt.Errorf("%v: %s (%v), executed was (%v)", s, what, got, truth.Counts)
 	}
 	if truth.Counts.Sent() != truth.Released {
@@ -203,9 +203,9 @@ func (c *conservation) checkExact(s stats.Stream, what string, counted stats.Cou
 	return nil
 }
 
-// sampled returns the part of the counts that an engine's tap sees. It leaves out the planned arrivals that never
+// seenByTap returns the part of the counts that an engine's tap sees. It leaves out the planned arrivals that never
 // became due, for example because the job was cancelled.
-func sampled(c stats.Counts) stats.Counts {
+func seenByTap(c stats.Counts) stats.Counts {
 	c.NotSent = [stats.Reasons]uint64{stats.NotStarted: c.NotSent[stats.NotStarted]}
 	return c
 }

@@ -79,7 +79,7 @@ func (c *conservation) checkStream(truth Executed) error {
 		return c.checkExact(truth.Stream, "applied and refused were", *s.answered)
 	case s.closed, s.broken, s.dropped != "":
 		return nil // the results bound how much was lost
-	case s.released && sampled(s.applied) != truth.Counts:
+	case s.released && seenByTap(s.applied) != truth.Counts:
 		return fmt.Errorf("%v: its worker keeps nothing of it, applied was (%v), executed (%v)",
 			truth.Stream, s.applied, truth.Counts)
 	}
@@ -113,7 +113,7 @@ func (c *conservation) checkPublished(j *jobTotals) error {
 		return nil
 	}
 	for _, s := range c.streams.order {
-		whole := (s.final || s.closed) && slices.Contains(j.stated, shareOf(s.stream))
+		whole := (s.final || s.closed) && slices.Contains(j.sharesWithResult, shareOf(s.stream))
 		if s.stream.Job == j.job && !whole {
 			return nil
 		}

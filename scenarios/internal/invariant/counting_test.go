@@ -48,10 +48,10 @@ func by(node string, at time.Duration, events ...core.Event) history {
 	}}
 }
 
-// engine returns a history in which a worker's engine executes n requests of a stream at one time of its monotonic
-// clock, which equals the World's clock. Each request is released (started), and gets its response after latency. The
-// Tap records what the engine has really executed.
-func engine(worker string, s stats.Stream, at time.Duration, n int, latency time.Duration) history {
+// executedRequests returns a history in which a worker's engine executes n requests of a stream at one time of its
+// monotonic clock, which equals the World's clock. Each request is released (started), and gets its response after
+// latency. The Tap records what the engine has really executed.
+func executedRequests(worker string, s stats.Stream, at time.Duration, n int, latency time.Duration) history {
 	return history{func(audit *Audit, observe func(check.Observation)) {
 		tap := &Tap{audit: audit, worker: worker, silence: 15 * time.Second}
 		sent := core.Instant(at)
@@ -81,8 +81,8 @@ func last(f fact.Applied) fact.Applied {
 	return f
 }
 
-// taken returns the fact that the gate has taken a window with n requests for a push.
-func taken(window int64, revision, n uint64) fact.WindowTaken {
+// windowTaken returns the fact that the gate has taken a window with n requests for a push.
+func windowTaken(window int64, revision, n uint64) fact.WindowTaken {
 	return fact.WindowTaken{Job: "j1", Window: window, Revision: revision, Counts: ok(n)}
 }
 
@@ -118,12 +118,12 @@ func TestConservationComparesWithTheTap(t *testing.T) {
 			Refused: refused, LostAtMost: unknown, Missing: missing,
 		}
 	}
-	ten := engine("w1", aStream, 0, 10, time.Millisecond)
+	ten := executedRequests("w1", aStream, 0, 10, time.Millisecond)
 	closed := by("g1", 0, fact.StreamClosed{Stream: aStream, At: 1})
 	dropped := fact.EntriesDropped{Stream: aStream, Count: 1, Why: "old", Expired: true}
 	historyTests{
 		{"all is applied", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), by("w1", 0, over(10)),
-			by("g1", 0, last(entry(2, 7, 4, 6)), taken(7, 1, 10), result(10, 0, 0, 0))}, ""},
+			by("g1", 0, last(entry(2, 7, 4, 6)), windowTaken(7, 1, 10), result(10, 0, 0, 0))}, ""},
 		{"more is applied than was executed", []history{ten, by("g1", 0, entry(1, 7, 0, 11))}, "executed was"},
 		{"less is applied through the final entry", []history{ten, by("g1", 0, last(entry(1, 7, 0, 9)))},
 			"applied through its final entry"},
@@ -138,20 +138,20 @@ func TestConservationComparesWithTheTap(t *testing.T) {
 		{"entries are dropped while the gate wants them", []history{ten, by("w1", 0,
 			fact.EntriesDropped{Stream: aStream, Why: "the gate does not know it"})}, "still wanted"},
 		{"refused is what was not applied", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed, by("g1", 0,
-			fact.RefusedCounted{Stream: aStream, Cumulative: ok(10)}, taken(7, 1, 4), result(4, 6, 0, 0))},
+			fact.RefusedCounted{Stream: aStream, Cumulative: ok(10)}, windowTaken(7, 1, 4), result(4, 6, 0, 0))},
 			""},
 		{"refused is less", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed, by("g1", 0,
 			fact.RefusedCounted{Stream: aStream, Cumulative: ok(9)})}, "after its close"},
 		{"a result bounds what is lost", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
-			by("g1", 0, taken(7, 1, 4), result(4, 0, 6, 0))}, ""},
+			by("g1", 0, windowTaken(7, 1, 4), result(4, 0, 6, 0))}, ""},
 		{"a result bounds it too low", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
-			by("g1", 0, taken(7, 1, 4), result(4, 0, 5, 0))}, "released 10"},
+			by("g1", 0, windowTaken(7, 1, 4), result(4, 0, 5, 0))}, "released 10"},
 		{"a result names refused that never were", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
-			by("g1", 0, taken(7, 1, 4), result(4, 7, 5, 0))}, "refused 7"},
+			by("g1", 0, windowTaken(7, 1, 4), result(4, 7, 5, 0))}, "refused 7"},
 		{"a window lacks an entry", []history{ten, by("g1", 0, entry(1, 7, 0, 4), entry(2, 7, 4, 6),
-			taken(7, 1, 6))},
+			windowTaken(7, 1, 6))},
 			"applied to it was"},
-		{"a result lacks an entry", []history{ten, by("g1", 0, entry(1, 7, 0, 4), taken(7, 1, 4),
+		{"a result lacks an entry", []history{ten, by("g1", 0, entry(1, 7, 0, 4), windowTaken(7, 1, 4),
 			result(3, 0, 0, 0))},
 			"applied was"},
 		{"windows and unwindowed lack an entry", []history{ten, by("g1", 0, entry(1, 7, 0, 4),
@@ -205,19 +205,19 @@ func TestLateEntryIsCountedAndReachesTheClient(t *testing.T) {
 	early := entry(2, 7, 4, 6)
 	early.Unwindowed = true
 	result := func(late uint64) fact.Ended { return fact.Ended{Job: "j1", Revision: 1, Late: late} }
-	first := by("g1", 0, entry(1, 7, 0, 4), taken(7, 1, 4))
+	first := by("g1", 0, entry(1, 7, 0, 4), windowTaken(7, 1, 4))
 	evicted := func(through int64) fact.WindowsEvicted {
 		return fact.WindowsEvicted{Job: "j1", Count: 1, Through: through}
 	}
 	historyTests{
-		{"the next revision has it", []history{first, by("g1", 0, late, taken(7, 2, 10), result(1))}, ""},
+		{"the next revision has it", []history{first, by("g1", 0, late, windowTaken(7, 2, 10), result(1))}, ""},
 		{"it is not called late", []history{first, by("g1", 0, entry(2, 7, 4, 6))}, "not called late"},
-		{"it is not counted", []history{first, by("g1", 0, late, taken(7, 2, 10), result(0))}, "there were 1"},
+		{"it is not counted", []history{first, by("g1", 0, late, windowTaken(7, 2, 10), result(0))}, "there were 1"},
 		{"no revision has it", []history{first, by("g1", 0, late, result(1))}, "has changed since"},
 		{"its window was evicted", []history{first, by("g1", 0, late, evicted(7), result(1))}, ""},
 		{"an earlier one was", []history{first, by("g1", 0, late, evicted(6), result(1))}, "has changed since"},
 		{"its window closed before its end", []history{first, by("g1", 0, early, result(1))}, ""},
 		{"more are counted than came", []history{first, by("g1", 0, early, result(2))}, "there were 1"},
-		{"a revision is left out", []history{first, by("g1", 0, late, taken(7, 3, 10))}, "revision 3 after 1"},
+		{"a revision is left out", []history{first, by("g1", 0, late, windowTaken(7, 3, 10))}, "revision 3 after 1"},
 	}.test(t, func(s *Audit) check.Invariant { return newLateEntries(s) })
 }

@@ -87,9 +87,9 @@ func Definitions() []Definition {
 	}
 }
 
-// OfTheGate returns further checks, for the gate's rules about admitting and starting jobs. Their names are the keys of
-// their failures.
-func OfTheGate() []Definition {
+// GateDefinitions returns further checks, for the gate's rules about admitting and starting jobs. Their names are the
+// keys of their failures.
+func GateDefinitions() []Definition {
 	return []Definition{
 		{Name: InTurn, Rule: "Waiting jobs start by priority, by their clients' turns and in the order of acceptance."},
 		{Name: Bounded, Rule: "A gate accepts and keeps no more jobs than its configuration allows."},

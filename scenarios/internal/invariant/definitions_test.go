@@ -76,7 +76,7 @@ var violations = map[string]func(*plot){
 	Conservation:      decides(entry(1, 7, 0, 11)),
 	Once:              decides(fact.Opened{Stream: aStream}, entry(1, 7, 0, 4), entry(1, 7, 0, 4)),
 	WholeSnapshots:    decides(entry(1, 7, 0, 4), fact.Merged{Job: "j1"}, fact.StatusRead{Job: "j1", Totals: ok(2)}),
-	LateEntries:       decides(entry(1, 7, 0, 4), taken(7, 1, 4), entry(2, 7, 4, 6)),
+	LateEntries:       decides(entry(1, 7, 0, 4), windowTaken(7, 1, 4), entry(2, 7, 4, 6)),
 	NoStrayLoad:       notes("w-a1", fact.LoadAccepted{Stream: aStream}),
 	Capacity:          notes("m-a", fact.Allocated{Worker: "w-a1", Job: "j1", Cores: 5, Of: 4}),
 	NoDoubleBooking:   notes("w-a1", fact.LoadAccepted{Stream: aStream, Cores: 5, Of: 4}),
@@ -146,7 +146,7 @@ func exits(expected *Expected) func(*plot) {
 
 func TestFalseVerdictsDifferByTheirFigureAndExitCode(t *testing.T) {
 	wording := func(figure string, code int, limit float64) string {
-		failure := plant(topo.Shape{}, TrueVerdict, func(p *plot) {
+		failure := runViolation(topo.Shape{}, TrueVerdict, func(p *plot) {
 			exits(&Expected{})(p)
 			x := p.exits[0]
 			x.file.Thresholds[0].Figure, x.file.Thresholds[0].Limit = generate.Named(figure), limit
@@ -174,8 +174,8 @@ func TestEachInvariantFailsInEachShape(t *testing.T) {
 			}
 			t.Run(d.Name+"/"+name, func(t *testing.T) {
 				require.Contains(t, violations, d.Name)
-				require.Nil(t, plant(shape, d.Name, (*plot).wait))
-				failure := plant(shape, d.Name, violations[d.Name])
+				require.Nil(t, runViolation(shape, d.Name, (*plot).wait))
+				failure := runViolation(shape, d.Name, violations[d.Name])
 				require.NotNil(t, failure)
 				require.Equal(t, d.Name, failure.Key, failure.Message)
 			})
@@ -183,9 +183,9 @@ func TestEachInvariantFailsInEachShape(t *testing.T) {
 	}
 }
 
-// plant runs violate with only the named invariant checked, and returns the failure, or nil. If there are several
-// gates, the last gate leads after a failover.
-func plant(shape topo.Shape, name string, violate func(*plot)) *explore.Failure {
+// runViolation runs violate with only the named invariant checked, and returns the failure, or nil. If there are
+// several gates, the last gate leads after a failover.
+func runViolation(shape topo.Shape, name string, violate func(*plot)) *explore.Failure {
 	return check.Execute(check.Settings{}, func(r *check.Run) {
 		gates := shape.GateNames()
 		p := &plot{Audit: NewAudit(r), gate: gates[len(gates)-1], envs: map[string]core.Env{}}

@@ -60,8 +60,8 @@ type attemptCall struct {
 // clock drift, and for the delays of the gate's tasks.
 func (g *gateTimes) stepOf(o check.Observation) interval {
 	passed := o.At - g.readAt
-	latest := g.clock.Add(drifted(passed))
-	return interval{latest.Add(-2*(drifted(passed)-passed) - drifted(g.node.Delayed())), latest}
+	latest := g.clock.Add(withClockDrift(passed))
+	return interval{latest.Add(-2*(withClockDrift(passed)-passed) - withClockDrift(g.node.Delayed())), latest}
 }
 
 func (g *gateTimes) observe(o check.Observation) {
@@ -176,7 +176,7 @@ func (g *gateTimes) checkDispatch(out protocol.Dispatch, now core.Instant) error
 	if queued {
 		return nil
 	}
-	return g.checkDeadline(out.Job, out.Deadline, now.Add(-drifted(g.node.Delayed()-w.delayed)))
+	return g.checkDeadline(out.Job, out.Deadline, now.Add(-withClockDrift(g.node.Delayed()-w.delayed)))
 }
 
 func (g *gateTimes) checkReply(f *frame, now core.Instant) error {
@@ -193,17 +193,17 @@ func (g *gateTimes) checkReply(f *frame, now core.Instant) error {
 	return g.checkElapsed(next, out.Elapsed, now)
 }
 
-// maxKept returns the maximum time between computing the times in a message and sending it.
-func (g *gateTimes) maxKept() time.Duration {
+// maxSendDelay returns the maximum time between computing the times in a message and sending it.
+func (g *gateTimes) maxSendDelay() time.Duration {
 	if g.finerSteps {
-		return drifted(g.node.Delayed())
+		return withClockDrift(g.node.Delayed())
 	}
 	return 0
 }
 
 func (g *gateTimes) checkDeadline(job string, left time.Duration, now core.Instant) error {
 	j := g.jobs.get(job)
-	if most := j.leftAt(now.Add(-g.maxKept())); j.accepted && left > most {
+	if most := j.leftAt(now.Add(-g.maxSendDelay())); j.accepted && left > most {
 		return fmt.Errorf("job %s has %v until its deadline, expected at most %v", job, left, most)
 	}
 	return nil
@@ -213,7 +213,7 @@ func (g *gateTimes) checkDeadline(job string, left time.Duration, now core.Insta
 func (g *gateTimes) checkElapsed(stream stats.Stream, elapsed time.Duration, now core.Instant) error {
 	j := g.jobs.get(stream.Job)
 	if began := j.plans.find(stream); j.accepted && began != nil {
-		return interval{began.earliest, began.latest.Add(g.maxKept())}.checkElapsed(stream, elapsed, now)
+		return interval{began.earliest, began.latest.Add(g.maxSendDelay())}.checkElapsed(stream, elapsed, now)
 	}
 	return nil
 }
@@ -226,7 +226,7 @@ func (g *gateTimes) checkRemainder(stream stats.Stream, left time.Duration, now 
 	if !j.accepted || began == nil || duration == 0 {
 		return nil
 	}
-	if most := max(duration-now.Sub(began.latest)+g.maxKept(), 0); left > most {
+	if most := max(duration-now.Sub(began.latest)+g.maxSendDelay(), 0); left > most {
 		return fmt.Errorf("%v is left of the plan of %v, expected at most %v", left, stream, most)
 	}
 	return nil

@@ -142,8 +142,8 @@ func (c *jobRegistry) keyOf(job string) string {
 	return c.jobs[job]
 }
 
-// answer records the end of an operation. If it is not known to have failed, it may have taken effect.
-func answer(op *check.Operation, output any, err error) {
+// recordResponse records the end of an operation. If it is not known to have failed, it may have taken effect.
+func recordResponse(op *check.Operation, output any, err error) {
 	switch {
 	case err == nil:
 		op.Return(output)
@@ -190,7 +190,7 @@ func (c *jobRegistry) submitted(key string, op *check.Operation, job string, err
 	made := false
 	c.withKey(key, func(k *keyHistory) { made = k.mayHaveEffect(op) })
 	if !made || !errors.Is(err, rpc.NotFound) {
-		answer(op, job, err)
+		recordResponse(op, job, err)
 	}
 }
 
@@ -198,7 +198,7 @@ func (c *jobRegistry) submitted(key string, op *check.Operation, job string, err
 func (a *Audit) Status(env core.Env, c *client.Client, job string) (protocol.JobStatus, error) {
 	op := a.registry.call(a.registry.keyOf(job), getStatus{job})
 	status, err := a.Model.Status(env.Context(), c, job)
-	answer(op, status.State, err)
+	recordResponse(op, status.State, err)
 	if err != nil {
 		op.Refuse() // a read without a response has no effect
 	}
@@ -245,6 +245,6 @@ func (a *Audit) Cancelled(job string, call func() (protocol.Cancelling, error)) 
 	a.mu.Unlock()
 	op := a.registry.call(a.registry.keyOf(job), cancel{job})
 	cancelling, err := call()
-	answer(op, cancelling, err)
+	recordResponse(op, cancelling, err)
 	return cancelling, err
 }

@@ -68,8 +68,9 @@ type leadingGate struct {
 	tasks []string
 }
 
-// show appends a fact to shown. It attributes the leader's facts to the single gate, and drops the other gates' facts.
-func (c *leadingGate) show(shown []check.Observation, o check.Observation) []check.Observation {
+// appendVisible appends a fact to shown. It attributes the leader's facts to the single gate, and drops the other
+// gates' facts.
+func (c *leadingGate) appendVisible(shown []check.Observation, o check.Observation) []check.Observation {
 	if !topo.IsGate(o.Node) {
 		return append(shown, o)
 	}

@@ -165,47 +165,47 @@ func TestNoResidueLooksAtEveryNode(t *testing.T) {
 		{"all forget", []action{
 			at(1, "g1", accepted, planned, completed), ran, at(2, "m-a", fact.EndReached{Job: "j1"}),
 			at(3, "g1", forgotten), at(4, "m-a", forgotten), at(5, "w-a1", fact.Forgotten{Job: stream}),
-			slept(60),
+			runUntil(60),
 		}, ""},
 		{"the gate keeps it", []action{
-			at(1, "g1", accepted, planned, completed), slept(9),
+			at(1, "g1", accepted, planned, completed), runUntil(9),
 		}, "g1 still keeps j1"},
 		{"a manager keeps it", []action{
-			at(1, "g1", planned), at(2, "m-a", fact.EndReached{Job: "j1"}), slept(40),
+			at(1, "g1", planned), at(2, "m-a", fact.EndReached{Job: "j1"}), runUntil(40),
 		}, "m-a still keeps j1"},
 		{"a manager waits for its worker", []action{
-			at(1, "g1", planned), at(2, "m-a", fact.EndReached{Job: "j1"}), slept(20),
+			at(1, "g1", planned), at(2, "m-a", fact.EndReached{Job: "j1"}), runUntil(20),
 		}, ""},
 		{"a manager is never told, and never gives up", []action{
-			at(1, "g1", planned), at(2, "m-a", fact.Assigned{Stream: aStream}), slept(90),
+			at(1, "g1", planned), at(2, "m-a", fact.Assigned{Stream: aStream}), runUntil(90),
 		}, "m-a still keeps j1"},
 		{"a manager reallocates its cores after the end, and keeps it", []action{
-			at(1, "g1", planned), at(2, "m-a", fact.EndReached{Job: "j1"}, fact.Allocated{Job: "j1"}), slept(40),
+			at(1, "g1", planned), at(2, "m-a", fact.EndReached{Job: "j1"}, fact.Allocated{Job: "j1"}), runUntil(40),
 		}, "m-a still keeps j1"},
-		{"a worker keeps it", []action{at(1, "g1", planned), ran, slept(9)}, "w-a1 still keeps " + stream},
+		{"a worker keeps it", []action{at(1, "g1", planned), ran, runUntil(9)}, "w-a1 still keeps " + stream},
 		{"a task stays", []action{
 			at(1, "g1", accepted, planned, completed), at(2, "g1", forgotten),
-			lingering(3, "g1", "job/j1/end/m-a"), slept(9),
+			startTask(3, "g1", "job/j1/end/m-a"), runUntil(9),
 		}, "task job/j1/end/m-a lives"},
 		{"a session's task stays", []action{
-			at(1, "c1", fact.Followed{Job: "j1"}), lingering(1, "c1", "session/j1"),
-			at(2, "c1", fact.Unfollowed{Job: "j1"}), slept(9),
+			at(1, "c1", fact.Followed{Job: "j1"}), startTask(1, "c1", "session/j1"),
+			at(2, "c1", fact.Unfollowed{Job: "j1"}), runUntil(9),
 		}, "task session/j1 lives"},
 		{"a successor's task stays", []action{
 			at(1, "g1", planned), at(1, "m-a", fact.EndReached{Job: "j1"}), at(2, "m-a", forgotten),
-			lingering(3, "m-a", "next/j1/wf/0"), slept(9),
+			startTask(3, "m-a", "next/j1/wf/0"), runUntil(9),
 		}, "task next/j1/wf/0 lives"},
 		{"another job's task stays", []action{
 			at(1, "g1", accepted, planned, completed), at(2, "g1", forgotten),
-			lingering(3, "g1", "job/j11"), slept(9),
+			startTask(3, "g1", "job/j11"), runUntil(9),
 		}, ""},
 		{"a silent worker gets a request to stop", []action{
 			at(1, "g1", planned), at(1, "m-a", fact.EndReached{Job: "j1"}), at(2, "m-a", forgotten),
-			lingering(3, "m-a", "stop/j1/w-a1"), slept(20),
+			startTask(3, "m-a", "stop/j1/w-a1"), runUntil(20),
 		}, ""},
 		{"one that was given up still gets it", []action{
 			at(1, "g1", planned), at(1, "m-a", fact.EndReached{Job: "j1"}), at(2, "m-a", forgotten),
-			lingering(3, "m-a", "stop/j1/w-a1"), slept(45),
+			startTask(3, "m-a", "stop/j1/w-a1"), runUntil(45),
 		}, "task stop/j1/w-a1 lives"},
 	}.test(t, func(s *Audit) check.Invariant {
 		s.recordWorker(&worker.Config{Dead: 20 * time.Second, Retention: Retention})
@@ -222,8 +222,8 @@ func TestNoResidueLetsAManagerWaitForWorkersDuringFaults(t *testing.T) {
 		return newNoResidue(s)
 	}
 	over := []action{at(1, "g1", planned), at(2, "m-a", fact.EndReached{Job: "j1"})}
-	require.Empty(t, checkTimed(t, disturbed, append(over, slept(37))...))
-	require.Contains(t, checkTimed(t, disturbed, append(over, slept(42))...), "m-a still keeps j1")
+	require.Empty(t, checkTimed(t, disturbed, append(over, runUntil(37))...))
+	require.Contains(t, checkTimed(t, disturbed, append(over, runUntil(42))...), "m-a still keeps j1")
 }
 
 // A client notes fact.Followed when it subscribes to a job, fact.Learned when it gets the result, and fact.NotFinished
@@ -234,15 +234,15 @@ func TestLivenessRequiresThatJobsEndAndClientsLearnOfIt(t *testing.T) {
 	ends := at(10, "g1", completed)
 	timedTests{
 		{"ended and learnt", []action{
-			runs, follows, ends, at(11, "c1", fact.Learned{Job: "j1"}), slept(99),
+			runs, follows, ends, at(11, "c1", fact.Learned{Job: "j1"}), runUntil(99),
 		}, ""},
 		{"a client that went", []action{
-			runs, follows, ends, at(11, "c1", fact.Unfollowed{Job: "j1"}), slept(99),
+			runs, follows, ends, at(11, "c1", fact.Unfollowed{Job: "j1"}), runUntil(99),
 		}, ""},
-		{"never terminal", []action{runs, slept(60)}, "is not terminal"},
+		{"never terminal", []action{runs, runUntil(60)}, "is not terminal"},
 		{"gone with its gate", []action{runs, follows, {5 * time.Second, "g1", nil},
-			at(6, "c1", fact.NotFinished{Job: "j1"}), slept(99)}, ""},
-		{"never learnt", []action{runs, follows, ends, slept(60)}, "c1 has not learnt the end"},
+			at(6, "c1", fact.NotFinished{Job: "j1"}), runUntil(99)}, ""},
+		{"never learnt", []action{runs, follows, ends, runUntil(60)}, "c1 has not learnt the end"},
 		{"unknown while it runs", []action{
 			runs, follows, at(2, "c1", fact.NotFinished{Job: "j1"}),
 		}, "which runs"},

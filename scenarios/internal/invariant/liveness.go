@@ -74,23 +74,23 @@ type following struct {
 func newLiveness(a *Audit) check.Invariant {
 	defaults := worker.DefaultConfig()
 	c := &liveness{timing: a.timing(), audit: a, silence: defaults.Dead + defaults.Grace}
-	a.lives = c
+	a.livenessCheck = c
 	return c
 }
 
 // ExpectCompleted requires that an accepted job ends COMPLETED: its script knows that nothing prevents that.
 func (a *Audit) ExpectCompleted(job string) {
-	if a.lives.measured() {
-		j := a.lives.jobs.get(job)
+	if a.livenessCheck.canMeasure() {
+		j := a.livenessCheck.jobs.get(job)
 		j.job, j.expected, j.complete = job, true, true
 	}
 }
 
 // ExpectEndWithin requires that an accepted job ends within d.
 func (a *Audit) ExpectEndWithin(job string, d time.Duration) {
-	if a.lives.measured() {
-		j := a.lives.jobs.get(job)
-		j.job, j.expected, j.bound, j.wait = job, true, drifted(d), 0
+	if a.livenessCheck.canMeasure() {
+		j := a.livenessCheck.jobs.get(job)
+		j.job, j.expected, j.bound, j.wait = job, true, withClockDrift(d), 0
 	}
 }
 
@@ -99,14 +99,14 @@ func (c *liveness) Name() string { return "liveness" }
 
 // Observe implements check.Invariant.
 func (c *liveness) Observe(o check.Observation) error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	switch f := o.Event.(type) {
 	case fact.Planned:
 		*c.jobs.get(f.Job) = running{
 			job: f.Job, since: o.At, gate: life{o.Node, o.Incarnation}, delayed: c.delayed(o.Node),
-			bound: drifted(f.Deadline + c.silence + f.ResultWait + 10*time.Second), wait: drifted(f.QueueWait),
+			bound: withClockDrift(f.Deadline + c.silence + f.ResultWait + 10*time.Second), wait: withClockDrift(f.QueueWait),
 			// With so short a deadline, no progress report may arrive in time, so none is required.
 			progress: f.Deadline < f.Window+c.audit.Gate.Heartbeat,
 		}
@@ -131,7 +131,7 @@ func (c *liveness) Observe(o check.Observation) error {
 	case fact.Leaving:
 		d := c.leaving.get(life{o.Node, o.Incarnation})
 		if d.life.node == "" {
-			*d = departure{life: life{o.Node, o.Incarnation}, since: c.start(o.Node, o.At)}
+			*d = departure{life: life{o.Node, o.Incarnation}, since: c.startStopwatch(o.Node, o.At)}
 		}
 		d.done = f.Waits == ""
 		if d.done {
@@ -194,7 +194,7 @@ func (c *liveness) checkInTime(j *running, now time.Duration) error {
 // extend checks the extension of a deadline.
 func (c *liveness) extend(f fact.Extended) error {
 	j := c.jobs.get(f.Job)
-	j.bound += drifted(f.By)
+	j.bound += withClockDrift(f.By)
 	if !j.progress {
 		return fmt.Errorf("the deadline of %s was put off for the %d. time, and nothing was counted since "+
 			"the last", f.Job, f.Count)
@@ -217,7 +217,7 @@ func (c *liveness) lost(f *following, at time.Duration) error {
 	case !f.job.terminal && f.resumes:
 	case !f.job.terminal:
 		return fmt.Errorf("%s is told that nobody knows job %s, which runs", f.key.node, f.key.job)
-	case f.job.since > c.faultsEnd()+c.settle() && c.delayed(f.key.node) == 0:
+	case f.job.since > c.faultsEnd()+c.settleTime() && c.delayed(f.key.node) == 0:
 		return fmt.Errorf("%s is told at +%v that nobody knows job %s, whose end at +%v it never learnt",
 			f.key.node, at, f.key.job, f.job.since)
 	}
@@ -249,7 +249,7 @@ func (c *liveness) stillWaits(f *following, now time.Duration) error {
 	if f.learned || f.gone || f.job.gone == 0 || !c.isRunning(f.key.life) {
 		return nil
 	}
-	if elapsed := now - max(f.job.gone, c.faultsEnd()); elapsed > drifted(gateGoneWithin)+c.delayed(f.key.node) {
+	if elapsed := now - max(f.job.gone, c.faultsEnd()); elapsed > withClockDrift(gateGoneWithin)+c.delayed(f.key.node) {
 		return fmt.Errorf("%s still waits for job %s, %v after its gate was gone, must give up within %v", f.key.node,
 			f.key.job, elapsed, gateGoneWithin)
 	}
@@ -258,7 +258,7 @@ func (c *liveness) stillWaits(f *following, now time.Duration) error {
 
 // Scan implements check.Scanner.
 func (c *liveness) Scan() error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	now, faultsEnded := c.now(), c.faultsEnd()
@@ -284,10 +284,10 @@ func (c *liveness) Scan() error {
 		if f.learned || f.gone || !f.job.terminal || !c.isRunning(f.key.life) || c.left(f.job.gate) {
 			continue
 		}
-		if elapsed := now - max(f.job.since, faultsEnded); elapsed > c.settle()+c.delayed(f.key.node) {
+		if elapsed := now - max(f.job.since, faultsEnded); elapsed > c.settleTime()+c.delayed(f.key.node) {
 			return fmt.Errorf(
 				"%s has not learnt the end of job %s %v after it and the last fault, must within %v",
-				f.key.node, f.key.job, elapsed, c.settle())
+				f.key.node, f.key.job, elapsed, c.settleTime())
 		}
 	}
 	return c.departed(now)
@@ -317,7 +317,7 @@ func (c *liveness) departed(now time.Duration) error {
 		if d.done || !c.isRunning(d.life) {
 			continue
 		}
-		if took := c.taken(d.since, d.life.node, now); took > drifted(maxShutdownTime) {
+		if took := c.netElapsed(d.since, d.life.node, now); took > withClockDrift(maxShutdownTime) {
 			return fmt.Errorf("%s still runs %v after its shutdown was requested, must end within %v",
 				d.life.node, took, maxShutdownTime)
 		}

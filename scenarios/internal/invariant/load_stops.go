@@ -29,14 +29,14 @@ func (c *loadStops) Observe(check.Observation) error { return nil }
 // End implements check.Invariant.
 func (c *loadStops) End() error {
 	for _, x := range c.audit.exits { // Each exit describes a run of the load test command that has ended.
-		seen := c.audit.logOf(x.job, x.file)
+		seen := c.audit.targetLogOf(x.job, x.file)
 		for _, s := range x.Stops {
 			what, bound := "its user has stopped it", stopsWithin
 			if s.IsPause {
 				// LateStart is how late the job's plan may have started, which delays its changes equally.
 				what, bound = "its pause was confirmed", pausesWithin+x.LateStart
 			}
-			if err := x.checkStop(c.audit.logOf(s.Job, nil).last, s.At, bound); err != nil {
+			if err := x.checkStop(c.audit.targetLogOf(s.Job, nil).last, s.At, bound); err != nil {
 				return fmt.Errorf("job %s, after %s, %w", s.Job, what, err)
 			}
 		}

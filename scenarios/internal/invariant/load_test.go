@@ -22,7 +22,7 @@ import (
 // In this file, a case has a name, the events, and a part of the expected error, or "" if the invariant must hold. The
 // helpers by and at make a node record facts at a time.
 func TestOnlyTheAssignedWorkerSendsLoadWhileItMay(t *testing.T) {
-	sends := func(worker string, at time.Duration) history { return engine(worker, aStream, at, 1, 0) }
+	sends := func(worker string, at time.Duration) history { return executedRequests(worker, aStream, at, 1, 0) }
 	opened := by("g1", 0, fact.Opened{Stream: aStream})
 	accepted := fact.LoadAccepted{Stream: aStream, Worker: "w1"}
 	begun := slices.Concat(opened, by("w1", 0, accepted))
@@ -61,7 +61,7 @@ func nextAttempt(at time.Duration) history {
 	next := aStream
 	next.Attempt = 2
 	return slices.Concat(by("g1", 0, fact.StreamClosed{Stream: aStream}, fact.Opened{Stream: next}),
-		by("w2", 0, fact.LoadAccepted{Stream: next}), engine("w2", next, at, 1, 0))
+		by("w2", 0, fact.LoadAccepted{Stream: next}), executedRequests("w2", next, at, 1, 0))
 }
 
 // rebooted returns a history in which a node notes facts after a restart.
@@ -85,8 +85,8 @@ func TestNextAttemptDoesNotCatchUpInABurst(t *testing.T) {
 			by("w1", 0, fact.LoadAccepted{Stream: aStream, Planned: 100}),
 			by("g1", next, fact.StreamClosed{Stream: aStream}, fact.Opened{Stream: second}),
 			by("w2", next, fact.LoadAccepted{Stream: second, Planned: 60}),
-			engine("w2", second, next, inFirstSecond, 0),
-			engine("w2", second, next+1500*time.Millisecond, 50, 0),
+			executedRequests("w2", second, next, inFirstSecond, 0),
+			executedRequests("w2", second, next+1500*time.Millisecond, 50, 0),
 		}
 	}
 	historyTests{ // at 10 requests a second, 20 are due in two seconds, and burstAllowed more may be sent

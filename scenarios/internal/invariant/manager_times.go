@@ -18,8 +18,8 @@ import (
 // managerTimes checks the times that one process of a manager sends against the times that it has received. The exact
 // values are unknown, because the manager reads its clock at some time after a message has arrived.
 type managerTimes struct {
-	node       *sim.Node
-	finerSteps bool // time may pass between building a request and sending it
+	node          *sim.Node
+	mayDelaySends bool // time may pass between building a request and sending it
 	// suspended is the total time for which the manager was suspended. A dispatch that this check could not decode may
 	// have granted a deadline that is that much later.
 	suspended  time.Duration
@@ -170,7 +170,7 @@ func (m *managerTimes) checkDeadline(job string, left time.Duration, now core.In
 			known.latest = max(known.latest, now.Add(r.left))
 		}
 	}
-	if m.finerSteps { // The deadline may also be extended between building a request and sending it.
+	if m.mayDelaySends { // The deadline may also be extended between building a request and sending it.
 		known = interval{0, known.latest.Add(m.node.Delayed())}
 	}
 	if sent := now.Add(left); left > 0 && (sent < known.earliest || sent > known.latest.Add(m.suspended)) {
@@ -186,12 +186,12 @@ func (m *managerTimes) checkResumption(out *protocol.Run, now core.Instant) erro
 	if key.attempt < 2 || j.preloaded || out.Elapsed == out.Plan.Duration {
 		return nil
 	}
-	delayed := drifted(m.node.Delayed())
+	delayed := withClockDrift(m.node.Delayed())
 	// The manager may prefer the beginning that it knows from the closed attempt, if that is earlier.
 	began := interval{j.plans.get(planKey{workflow: key.workflow}).earliest, j.plans.get(key).latest.Add(delayed)}
 	if first := j.told.began.find(key); first == nil {
 		*j.told.began.get(key) = now.Add(-out.Elapsed)
-	} else if !m.finerSteps {
+	} else if !m.mayDelaySends {
 		began = interval{*first, *first}
 	}
 	return began.checkElapsed(out.Stream, out.Elapsed, now)
@@ -214,7 +214,7 @@ func (m *managerTimes) checkClocks(times []jobTime, now core.Instant) error {
 			continue
 		}
 		told, ahead := &m.jobs.get(t.job).told, t.earliest.Add(-time.Duration(now))
-		if lag, most := told.clock.Sub(ahead), drifted(m.node.Delayed()); lag > most {
+		if lag, most := told.clock.Sub(ahead), withClockDrift(m.node.Delayed()); lag > most {
 			return fmt.Errorf("the clock of job %s is %v behind what it has said earlier, expected at most %v", t.job,
 				lag, most)
 		}

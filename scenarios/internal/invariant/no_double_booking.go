@@ -17,7 +17,7 @@ type noDoubleBooking struct {
 	workers orderedMap[process, []booking]
 	closed  orderedMap[stats.Stream, bool]
 	ended   orderedMap[string, bool]
-	// KeptKey is a life (one incarnation of a node) and a job. known says that this manager process has allocated cores
+	// keptKey is a life (one incarnation of a node) and a job. known says that this manager process has allocated cores
 	// for the job.
 	known   orderedMap[keptKey, bool]
 	leaders orderedMap[termOf, process]

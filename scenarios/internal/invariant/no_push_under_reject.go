@@ -60,7 +60,7 @@ func (c *noPushUnderReject) Observe(o check.Observation) error {
 		return c.change(f, o)
 	case fact.PushHeld:
 		p := c.of(f.Job)
-		if p.level != backpressure.Reject && c.measured() {
+		if p.level != backpressure.Reject && c.canMeasure() {
 			return fmt.Errorf("job %s: windows are held at level %v, only REJECT holds any", f.Job, p.level)
 		}
 		p.held = max(p.held, f.Windows)
@@ -70,7 +70,7 @@ func (c *noPushUnderReject) Observe(o check.Observation) error {
 		p.listed, p.falling = false, p.falling && p.held > 0 // The gate lists the windows that are left again.
 	case fact.PushListed:
 		if p := c.of(f.Job); !p.listed && !p.falling {
-			p.listed, p.since = true, c.start(o.Node, o.At)
+			p.listed, p.since = true, c.startStopwatch(o.Node, o.At)
 		}
 	case fact.PushStarted:
 		return c.push(f, o)
@@ -97,18 +97,18 @@ func (c *noPushUnderReject) change(f fact.Level, o check.Observation) error {
 	}
 	p.level = f.To
 	p.falling = f.To != backpressure.Reject && p.held > 0
-	p.since = c.start(o.Node, o.At)
+	p.since = c.startStopwatch(o.Node, o.At)
 	return nil
 }
 
 func (c *noPushUnderReject) push(f fact.PushStarted, o check.Observation) error {
 	p := c.of(f.Job)
-	if dc := c.audit.mustHold(f.Job, o.At); f.Periodic && dc != "" {
+	if dc := c.audit.rejectingDatacenter(f.Job, o.At); f.Periodic && dc != "" {
 		return fmt.Errorf("job %s: push %d started, and the manager of %s has been at REJECT for more than %v",
 			f.Job, f.Number, dc, maxLevelDelay)
 	}
 	switch {
-	case f.Periodic && p.level == backpressure.Reject && c.measured():
+	case f.Periodic && p.level == backpressure.Reject && c.canMeasure():
 		return fmt.Errorf("job %s: push %d started under REJECT", f.Job, f.Number)
 	case f.Windows < p.held:
 		return fmt.Errorf("job %s: push %d brings %d windows, %d were held",
@@ -121,14 +121,14 @@ func (c *noPushUnderReject) push(f fact.PushStarted, o check.Observation) error 
 
 // overdue returns an error if windows of a job should have been pushed by now.
 func (c *noPushUnderReject) overdue(p *pushState, at time.Duration) error {
-	if !p.falling && (!p.listed || p.level == backpressure.Reject) || !c.measured() {
+	if !p.falling && (!p.listed || p.level == backpressure.Reject) || !c.canMeasure() {
 		return nil
 	}
-	bound := drifted(2 * p.level.Interval(c.interval))
+	bound := withClockDrift(2 * p.level.Interval(c.interval))
 	if !p.falling {
 		bound += maxInitialDelay
 	}
-	if taken := c.taken(p.since, topo.Gate, at); taken > bound {
+	if taken := c.netElapsed(p.since, topo.Gate, at); taken > bound {
 		return fmt.Errorf(
 			"job %s: %d windows that were held, and those that closed, are not out after %v at level %v, "+
 				"must be after %v", p.job, p.held, taken, p.level, bound)
@@ -139,7 +139,7 @@ func (c *noPushUnderReject) overdue(p *pushState, at time.Duration) error {
 // Scan implements check.Scanner. It finds pushes that never start. It allows maxInitialDelay more, because the job's
 // task may be delayed right now, and a delay is counted only once the task runs again.
 func (c *noPushUnderReject) Scan() error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	for _, p := range c.jobs.order {

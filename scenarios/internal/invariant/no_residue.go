@@ -55,7 +55,7 @@ func newNoResidue(a *Audit) check.Invariant {
 	return &noResidue{
 		timing: a.timing(), retention: a.Gate.Retention,
 		tasks:   func(l life) []string { return a.nodeOf(l).Tasks() },
-		givenUp: a.givenUpAfter, workers: a.keptByWorkers,
+		givenUp: a.workerLossTimeout, workers: a.keptByWorkers,
 	}
 }
 
@@ -64,7 +64,7 @@ func (c *noResidue) Name() string { return "no residue" }
 
 // Observe implements check.Invariant.
 func (c *noResidue) Observe(o check.Observation) error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	switch f := o.Event.(type) {
@@ -122,7 +122,7 @@ func (c *noResidue) extend(f fact.Extended) {
 	c.jobs.get(f.Job).Deadline += f.By
 	for _, k := range c.left {
 		if !k.forgotten && (k.key.what == f.Job || strings.HasPrefix(k.key.what, f.Job+"/")) {
-			k.due += drifted(f.By)
+			k.due += withClockDrift(f.By)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func sessionOf(event any) string {
 func (c *noResidue) orphaned(job string) time.Duration {
 	defaults := manager.DefaultConfig()
 	silence := (defaults.Dead + defaults.Grace) * time.Duration(100+defaults.Margin) / 100
-	return drifted(c.jobs.get(job).Deadline + silence)
+	return withClockDrift(c.jobs.get(job).Deadline + silence)
 }
 
 // expectEnd requires that a manager gives a job up, and forgets it, even if nobody tells it that the job has ended.
@@ -168,13 +168,13 @@ func (c *noResidue) expectRemoval(o check.Observation, what string, d time.Durat
 	if k.key != key || k.done {
 		c.left = append(c.left, k)
 	}
-	*k = keeping{key: key, due: o.At + drifted(d), since: c.start(o.Node, o.At), forgotten: k.forgotten}
+	*k = keeping{key: key, due: o.At + withClockDrift(d), since: c.startStopwatch(o.Node, o.At), forgotten: k.forgotten}
 	return k
 }
 
 // Scan implements check.Scanner.
 func (c *noResidue) Scan() error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	now := c.now()
@@ -193,7 +193,7 @@ func (c *noResidue) Scan() error {
 // awaitsWorkers reports whether a manager that began to wait for its workers at since may still be waiting: a worker
 // may be silent until it is considered dead. now is the current time minus the manager's delays during the wait.
 func (c *noResidue) awaitsWorkers(since, now time.Duration) bool {
-	return now < max(since, c.faultsEnd())+drifted(c.givenUp()+c.retention+removalTime)
+	return now < max(since, c.faultsEnd())+withClockDrift(c.givenUp()+c.retention+removalTime)
 }
 
 // checkRemoved returns an error if a node still keeps something that it should have removed by now.
@@ -203,7 +203,7 @@ func (c *noResidue) checkRemoved(k *keeping, now time.Duration) error {
 		return nil
 	}
 	undelayed := now - (c.delayed(k.key.node) - k.since.delayed)
-	if k.key.node == topo.Gate && undelayed < c.faultsEnd()+drifted(c.retention+removalTime) {
+	if k.key.node == topo.Gate && undelayed < c.faultsEnd()+withClockDrift(c.retention+removalTime) {
 		// The gate keeps a job until the ledger has stored the job's end and its removal. Faults can delay both writes.
 		return nil
 	}

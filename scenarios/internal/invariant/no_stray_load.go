@@ -25,7 +25,7 @@ import (
 // depend on durations are skipped.
 type noStrayLoad struct {
 	audit   *Audit
-	streams orderedMap[stats.Stream, loadOf]
+	streams orderedMap[stats.Stream, streamLoad]
 	shards  orderedMap[stats.Stream, uint32] // by stream without attempt: the newest attempt that released anything
 	workers orderedMap[process, workerLife]
 	timing  timing
@@ -39,8 +39,8 @@ type process struct {
 
 func (p process) is(node string) bool { return node == p.node }
 
-// loadOf records what may be released of a stream, and by which process.
-type loadOf struct {
+// streamLoad records what may be released of a stream, and by which process.
+type streamLoad struct {
 	opened   bool
 	at       time.Duration // when the gate opened the stream
 	closed   bool
@@ -58,15 +58,15 @@ type loadOf struct {
 
 // workerLife is what a worker's process knows about its manager and about jobs that have ended.
 type workerLife struct {
-	sent         core.Instant               // when the last heartbeat was sent, on the worker's monotonic clock
-	answered     core.Instant               // when the last answered heartbeat was sent
-	ended        orderedMap[string, stopOf] // by job
-	gaps         []time.Duration            // the gaps of 1 s or more between answered heartbeats
+	sent         core.Instant                      // when the last heartbeat was sent, on the worker's monotonic clock
+	answered     core.Instant                      // when the last answered heartbeat was sent
+	ended        orderedMap[string, learnedJobEnd] // by job
+	gaps         []time.Duration                   // the gaps of 1 s or more between answered heartbeats
 	shuttingDown bool
 }
 
-// stopOf is when a process learned of a job's end.
-type stopOf struct {
+// learnedJobEnd is when a process learned of a job's end.
+type learnedJobEnd struct {
 	learned bool
 	at      time.Duration
 }
@@ -115,7 +115,7 @@ func (c *noStrayLoad) accept(f fact.LoadAccepted, who process, at time.Duration)
 	case w.shuttingDown:
 		return fmt.Errorf("%s accepted %v when it was leaving", who.node, f.Stream)
 	}
-	s.accepted, s.by, s.planned, s.taken = true, who, f.Planned, c.timing.start(who.node, at)
+	s.accepted, s.by, s.planned, s.taken = true, who, f.Planned, c.timing.startStopwatch(who.node, at)
 	s.gaps = len(w.gaps)
 	return c.remainder(f, s, at)
 }
@@ -123,7 +123,7 @@ func (c *noStrayLoad) accept(f fact.LoadAccepted, who process, at time.Duration)
 // remainder checks that a later attempt runs no more than its shard's plan had left when the attempt was opened, and no
 // less than the plan has left now. The bounds allow for clock drift, and for the uneven division of a plan into shards
 // (roundAllowed).
-func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration) error {
+func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *streamLoad, at time.Duration) error {
 	if f.Stream.Attempt == 1 || c.audit.World == nil {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration
 	left := func(elapsed time.Duration) float64 {
 		return float64(first.planned) * float64(plan.Rest(elapsed)) / float64(plan.Arrivals())
 	}
-	lower := left(drifted(at-first.at)+c.audit.Model.ClockSpread()) - roundAllowed
+	lower := left(withClockDrift(at-first.at)+c.audit.Model.ClockSpread()) - roundAllowed
 	upper := left((s.at-first.at)*20/21) + roundAllowed
 	// MayLoseTime says that faults may have hidden from all nodes for how long the job's load has run.
 	if planned := float64(f.Planned); planned < lower || planned > upper && !c.audit.Model.MayLoseTime(f.Stream.Job) {
@@ -151,7 +151,7 @@ func (c *noStrayLoad) remainder(f fact.LoadAccepted, s *loadOf, at time.Duration
 const roundAllowed = 4
 
 // firstOf returns the first attempt of a stream's shard.
-func (c *noStrayLoad) firstOf(s stats.Stream) *loadOf {
+func (c *noStrayLoad) firstOf(s stats.Stream) *streamLoad {
 	s.Attempt = 1
 	return c.streams.get(s)
 }
@@ -164,7 +164,7 @@ func (c *noStrayLoad) open(s stats.Stream, from, at time.Duration) error {
 		before.Attempt--
 		if earlier := c.streams.get(before); !earlier.opened || !earlier.closed {
 			return fmt.Errorf("%v was opened and its attempt %d was not closed", s, before.Attempt)
-		} else if drifted(from) < earlier.ran && !c.audit.Model.MayLoseTime(s.Job) {
+		} else if withClockDrift(from) < earlier.ran && !c.audit.Model.MayLoseTime(s.Job) {
 			return fmt.Errorf("%v was opened at %v of its plan, which had run for %v", s, from, earlier.ran)
 		}
 	}
@@ -229,7 +229,7 @@ func (c *noStrayLoad) release(f *released, who process, at time.Duration) error 
 
 // checkBurst checks that a later attempt does not send the load that was due before it began. In its first second it
 // may release two seconds' worth of its shard's plan plus burstAllowed, or more after a suspension.
-func (c *noStrayLoad) checkBurst(f *released, s *loadOf, who process, at time.Duration) error {
+func (c *noStrayLoad) checkBurst(f *released, s *streamLoad, who process, at time.Duration) error {
 	if s.released == 0 {
 		s.first = at
 	}
@@ -264,7 +264,7 @@ const (
 )
 
 // checkTiming does the checks that depend on durations.
-func (c *noStrayLoad) checkTiming(f *released, s *loadOf, who process, at time.Duration) error {
+func (c *noStrayLoad) checkTiming(f *released, s *streamLoad, who process, at time.Duration) error {
 	w := c.workers.get(who)
 	// An engine's clock is ahead of the monotonic one by the suspensions that its worker has caught up on.
 	if silence := f.now.Sub(w.answered); silence >= f.silence+c.audit.suspended(who.is, at) {

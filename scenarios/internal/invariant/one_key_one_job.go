@@ -69,7 +69,7 @@ func (c *oneKeyOneJob) accept(f fact.Accepted, at time.Duration) error {
 		return fmt.Errorf("key %s made job %s, which key %s had made", f.Key, f.Job, *key)
 	case before.job != "" && !c.forgotten[before.job]:
 		return fmt.Errorf("key %s made job %s, while it names job %s", f.Key, f.Job, before.job)
-	case before.job != "" && c.measured() && drifted(at-before.since) < c.memory:
+	case before.job != "" && c.canMeasure() && withClockDrift(at-before.since) < c.memory:
 		return fmt.Errorf("key %s made job %s, %v after job %s: it is remembered for %v",
 			f.Key, f.Job, at-before.since, before.job, c.memory)
 	}

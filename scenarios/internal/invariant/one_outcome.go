@@ -67,7 +67,7 @@ func (c *oneOutcome) Observe(o check.Observation) error {
 		}
 	case fact.Planned:
 		j := c.job(f.Job)
-		j.deadline, j.since = f.Deadline, c.start(o.Node, o.At)
+		j.deadline, j.since = f.Deadline, c.startStopwatch(o.Node, o.At)
 	case fact.State:
 		return c.move(f)
 	case fact.CancelTaken:
@@ -94,7 +94,7 @@ func (c *oneOutcome) Observe(o check.Observation) error {
 		}
 		if f.Stream.Attempt == 1 {
 			j := c.job(f.Stream.Job)
-			j.since, j.began = c.start(o.Node, o.At), cmp.Or(j.began, o.At)
+			j.since, j.began = c.startStopwatch(o.Node, o.At), cmp.Or(j.began, o.At)
 		}
 	case fact.Extended:
 		c.job(f.Job).extended = true
@@ -111,7 +111,7 @@ func (c *oneOutcome) Observe(o check.Observation) error {
 // stop checks the notice to a worker that a job is over.
 func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
 	j := c.jobs.find(f.Stream.Job)
-	if j == nil || f.Stream.Datacenter != "" || !c.measured() || !c.isRunning(j.gate) || *c.leaving.get(j.gate) {
+	if j == nil || f.Stream.Datacenter != "" || !c.canMeasure() || !c.isRunning(j.gate) || *c.leaving.get(j.gate) {
 		return nil
 	}
 	// A job that is ending is COMPLETING before any worker is notified.
@@ -124,8 +124,8 @@ func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
 // overdue reports whether a job's deadline has passed while its gate could not end the job. The managers then end it.
 func (c *oneOutcome) overdue(j *outcome, at time.Duration) bool {
 	passed := at - cmp.Or(j.began, j.since.at)
-	passedAtGate := c.taken(j.since, j.gate.node, at) // without the gate's delays
-	return passed >= j.deadline*20/21 && (passedAtGate < drifted(j.deadline) || c.audit.Shape.Durable())
+	passedAtGate := c.netElapsed(j.since, j.gate.node, at) // without the gate's delays
+	return passed >= j.deadline*20/21 && (passedAtGate < withClockDrift(j.deadline) || c.audit.Shape.Durable())
 }
 
 // lose records an attempt that is closed before its final entry was applied.
@@ -173,7 +173,7 @@ func (c *oneOutcome) take(f fact.CancelTaken, o check.Observation) error {
 	}
 	if f.Accepted && !cancelled {
 		j.cancelled, j.at, j.delays = true, o.At, map[string]time.Duration{}
-		if c.measured() {
+		if c.canMeasure() {
 			for _, node := range c.audit.World.Nodes() {
 				j.delays[node.Name()] = c.delayed(node.Name())
 			}
@@ -200,7 +200,7 @@ func (c *oneOutcome) answered(f fact.CancelAnswered, client string) error {
 // its manager, or whose manager is separated from the gate, stops only when it learns of the cancel. Other invariants
 // check that case, until the last fault has been over for long enough to notify every node.
 func (c *oneOutcome) release(f *released, o check.Observation) error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	j := c.jobs.find(f.stream.Job)
@@ -209,9 +209,9 @@ func (c *oneOutcome) release(f *released, o check.Observation) error {
 	}
 	since := j.at
 	if lastFault := c.faultsEnd(); lastFault > 0 {
-		since = max(since, lastFault+c.settle())
+		since = max(since, lastFault+c.settleTime())
 	}
-	bound := drifted(twoHeartbeats)
+	bound := withClockDrift(twoHeartbeats)
 	for _, node := range append(c.audit.Shape.ManagersOf(f.stream.Datacenter), topo.Gate, o.Node) {
 		bound += c.delayed(node) - j.delays[node]
 	}
@@ -224,7 +224,7 @@ func (c *oneOutcome) release(f *released, o check.Observation) error {
 
 // Scan implements check.Scanner.
 func (c *oneOutcome) Scan() error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	now := c.now()
@@ -233,7 +233,7 @@ func (c *oneOutcome) Scan() error {
 			continue
 		}
 		elapsed := now - max(j.at, c.faultsEnd()) - (c.delayed(j.gate.node) - j.delays[j.gate.node])
-		if limit := drifted(c.audit.Gate.CancelWait) + c.slack(); elapsed > limit {
+		if limit := withClockDrift(c.audit.Gate.CancelWait) + c.slack(); elapsed > limit {
 			return fmt.Errorf("job %s is %v, %v after its cancel was accepted, must end within %v",
 				j.job, j.state, elapsed, limit)
 		}

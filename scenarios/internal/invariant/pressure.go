@@ -17,9 +17,9 @@ type reading struct {
 	gate    stopwatch     // the gate's time since then
 }
 
-// ReadBy wraps fill, the function by which a datacenter's manager measures how full it is. The wrapper also records the
-// resulting level in the Audit.
-func (a *Audit) ReadBy(dc int, fill func() float64) func() float64 {
+// RecordFill wraps fill, the function by which a datacenter's manager measures how full it is. The wrapper also records
+// the resulting level in the Audit.
+func (a *Audit) RecordFill(dc int, fill func() float64) func() float64 {
 	if a.World == nil {
 		return fill
 	}
@@ -28,7 +28,7 @@ func (a *Audit) ReadBy(dc int, fill func() float64) func() float64 {
 		f := fill()
 		if level := levelAt(p.level, f); level != p.level {
 			now := a.World.Now()
-			*p = reading{level, now, timing.start(name, now), timing.start(topo.Gate, now)}
+			*p = reading{level, now, timing.startStopwatch(name, now), timing.startStopwatch(topo.Gate, now)}
 		}
 		return f
 	}
@@ -38,10 +38,10 @@ func (a *Audit) ReadBy(dc int, fill func() float64) func() float64 {
 // send a heartbeat every 200 ms.
 const maxLevelDelay = time.Second
 
-// mustHold returns a datacenter of a job whose manager has read REJECT for so long that the gate must know it, and hold
-// back the job's pushes. It returns "" if there is none. It also returns "" in a run with faults, which may keep the
-// level from reaching the gate, and after the scenario has ended, which ends the pressure.
-func (a *Audit) mustHold(job string, at time.Duration) string {
+// rejectingDatacenter returns a datacenter of a job whose manager has read REJECT for so long that the gate must know
+// it, and hold back the job's pushes. It returns "" if there is none. It also returns "" in a run with faults, which
+// may keep the level from reaching the gate, and after the scenario has ended, which ends the pressure.
+func (a *Audit) rejectingDatacenter(job string, at time.Duration) string {
 	if a.World == nil || a.Settling || a.timing().faultsEnd() > 0 {
 		return ""
 	}
@@ -52,7 +52,7 @@ func (a *Audit) mustHold(job string, at time.Duration) string {
 		}
 		late := a.timing().delayed(topo.Gate) - p.gate.delayed +
 			a.timing().delayed(topo.ManagerOf(dc)) - p.manager.delayed
-		if at-p.since > drifted(maxLevelDelay)+late {
+		if at-p.since > withClockDrift(maxLevelDelay)+late {
 			return dc
 		}
 	}

@@ -35,15 +35,15 @@ func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 		{"another level than the last", []action{at(1, "g1", falls)}, "but it was NONE"},
 		{"not all goes out", []action{at(1, "g1", rises, held, falls, few)}, "2 were held"},
 		{"one of two was evicted", []action{at(1, "g1", rises, held, falls, evicted, few)}, ""},
-		{"the listed one was evicted", []action{at(1, "g1", listed, evicted), slept(2)}, ""},
-		{"another one is left", []action{at(1, "g1", listed, evicted, listed), slept(2)}, "are not out after"},
+		{"the listed one was evicted", []action{at(1, "g1", listed, evicted), runUntil(2)}, ""},
+		{"another one is left", []action{at(1, "g1", listed, evicted, listed), runUntil(2)}, "are not out after"},
 		{"out too late", []action{at(1, "g1", rises, held, falls), at(2, "g1", push)}, "are not out after"},
-		{"never out", []action{at(1, "g1", rises, held, falls), slept(2)}, "are not out after"},
+		{"never out", []action{at(1, "g1", rises, held, falls), runUntil(2)}, "are not out after"},
 		{"risen again in time", []action{
-			at(1, "g1", rises, held, falls), at(1.2, "g1", rises), slept(3),
+			at(1, "g1", rises, held, falls), at(1.2, "g1", rises), runUntil(3),
 		}, ""},
 		{"closed, and never out", []action{
-			at(1, "g1", fact.PushListed{Job: "j1"}), slept(2),
+			at(1, "g1", fact.PushListed{Job: "j1"}), runUntil(2),
 		}, "are not out after"},
 	}.test(t, newNoPushUnderReject)
 }
@@ -122,7 +122,7 @@ func TestClientOrderChecksEveryPartyAgainstTheGatesNumbers(t *testing.T) {
 			three, status, follows, all, by("c1", 0, came(4, 14)), lost(4),
 		}, "it has no windows"},
 		{"a window twice at one revision", []history{
-			by("g1", 0, taken(7, 1, 5), taken(7, 1, 5)),
+			by("g1", 0, windowTaken(7, 1, 5), windowTaken(7, 1, 5)),
 		}, "at revision 1 after 1"},
 		{"a result twice at one revision", []history{
 			follows, by("c1", 0, learnt, learnt),
@@ -156,7 +156,7 @@ func TestCallbackIsolationFollowsTasksCausesAndTime(t *testing.T) {
 		}, ""},
 		{"one sleeps for ever", []action{
 			follows, arrives(2, 1), in(one, at(2.1, "c1", calls("one", 1))),
-			in(two, at(2.2, "c1", calls("two", 1))), slept(9),
+			in(two, at(2.2, "c1", calls("two", 1))), runUntil(9),
 		}, ""},
 		{"one task for two", []action{
 			follows, arrives(2, 1), in(one, at(2.1, "c1", calls("one", 1), ends("one"), calls("two", 1))),
@@ -166,14 +166,14 @@ func TestCallbackIsolationFollowsTasksCausesAndTime(t *testing.T) {
 			arrives(2.2, 2),
 		}, "taken in by the task that calls one"},
 		{"one's callback among the causes of another's", []action{
-			follows, arrives(2, 1), arrives(2.01, 2), slow, slept(3),
+			follows, arrives(2, 1), arrives(2.01, 2), slow, runUntil(3),
 		}, "among the causes"},
 		{"handed over late", []action{
 			follows, arrives(2, 1), in(one, at(2.1, "c1", calls("one", 1))),
 			in(two, at(2.5, "c1", calls("two", 1))),
 		}, "waits for two"},
 		{"never handed over", []action{
-			follows, arrives(2, 1), in(one, at(2.1, "c1", calls("one", 1))), slept(3),
+			follows, arrives(2, 1), in(one, at(2.1, "c1", calls("one", 1))), runUntil(3),
 		}, "waits for two"},
 		{"to a session that has failed", []action{
 			follows, at(1.5, "c1", fact.Unfollowed{Job: "j1", Open: true}), arrives(2, 1),

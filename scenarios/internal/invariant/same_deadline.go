@@ -66,7 +66,7 @@ func (c *sameDeadline) gate(l life) *gateTimes {
 func (c *sameDeadline) manager(l life) *managerTimes {
 	m := c.managers.get(l)
 	if m.node == nil {
-		m.node, m.finerSteps = c.audit.World.Node(l.node), c.audit.FinerSteps
+		m.node, m.mayDelaySends = c.audit.World.Node(l.node), c.audit.FinerSteps
 	}
 	return m
 }

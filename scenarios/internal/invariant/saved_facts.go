@@ -26,12 +26,12 @@ type unsavedFacts struct {
 	through  map[uint64]int // by checkpoint number: how many facts it covers, including the released facts
 }
 
-// show takes the next fact, o, and appends to shown the facts that the invariants may see now: none, o itself, or the
-// facts that a checkpoint has made durable.
+// appendVisible takes the next fact, o, and appends to shown the facts that the invariants may see now: none, o itself,
+// or the facts that a checkpoint has made durable.
 //
 // A gate notes fact.Stored when it begins to write a checkpoint, and fact.Saved when that checkpoint is durable. A
 // client notes fact.NotFinished when the gate no longer knows its job.
-func (c *savedFacts) show(shown []check.Observation, o check.Observation) []check.Observation {
+func (c *savedFacts) appendVisible(shown []check.Observation, o check.Observation) []check.Observation {
 	if _, denied := o.Event.(fact.NotFinished); denied || o.Node == topo.Gate && o.Incarnation != c.gate {
 		shown = c.forgetRemoved(shown, o)
 	}

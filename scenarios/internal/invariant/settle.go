@@ -20,4 +20,4 @@ func (a *Audit) SettleTime() time.Duration {
 
 // LossTime returns how much longer the cluster takes to settle if a worker may be lost: no other worker may take over
 // until the lost worker has certainly stopped.
-func (a *Audit) LossTime() time.Duration { return a.givenUpAfter() + a.earlierLeaders() }
+func (a *Audit) LossTime() time.Duration { return a.workerLossTimeout() + a.predecessorWait() }

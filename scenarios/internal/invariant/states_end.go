@@ -36,8 +36,8 @@ type transient struct {
 	within  time.Duration // how long the state may last without a reason
 	// justified reports whether the state still has a reason. It is nil if there can be none.
 	justified func() bool
-	// outlives reports that the state survives its process, so that another process has to end it.
-	outlives bool
+	// outlivesProcess reports that the state survives its process, so that another process has to end it.
+	outlivesProcess bool
 
 	since stopwatch // when a scan first saw the state without a reason; zero until then
 }
@@ -49,7 +49,7 @@ func (c *statesEnd) Name() string { return StatesEnd }
 
 // Observe implements check.Invariant. It never returns an error.
 func (c *statesEnd) Observe(o check.Observation) error {
-	if !c.measured() {
+	if !c.canMeasure() {
 		return nil
 	}
 	by := life{o.Node, o.Incarnation}
@@ -75,7 +75,7 @@ func (c *statesEnd) begin(s transient) {
 // end records that a process has left some states.
 func (c *statesEnd) end(of life, subject string, kinds ...stateKind) {
 	c.open = slices.DeleteFunc(c.open, func(s *transient) bool {
-		return s.subject == subject && (s.of == of || s.outlives) && slices.Contains(kinds, s.kind)
+		return s.subject == subject && (s.of == of || s.outlivesProcess) && slices.Contains(kinds, s.kind)
 	})
 }
 
@@ -90,7 +90,7 @@ func (c *statesEnd) findOverdue() error {
 	}
 	now := stopwatch{at: c.now()}
 	c.next = now.at + 5*scanInterval
-	c.open = slices.DeleteFunc(c.open, func(s *transient) bool { return !s.outlives && !c.serves(s.of) })
+	c.open = slices.DeleteFunc(c.open, func(s *transient) bool { return !s.outlivesProcess && !c.serves(s.of) })
 	for _, node := range c.audit.World.Nodes() {
 		now.delayed += node.Delayed()
 	}
@@ -101,7 +101,7 @@ func (c *statesEnd) findOverdue() error {
 			s.since = stopwatch{}
 		case s.since.at <= c.faultsEnd():
 			s.since = now
-		case took > drifted(s.within):
+		case took > withClockDrift(s.within):
 			return fmt.Errorf("%s: %s, for %v without a reason, and that must end within %v",
 				s.of.node, fmt.Sprintf(string(s.kind), s.subject), took, s.within)
 		}

@@ -29,7 +29,7 @@ const localSlack = time.Second
 func (c *statesEnd) observeGate(by life, event core.Event) {
 	switch f := event.(type) {
 	case fact.Stored:
-		c.begin(transient{of: by, kind: unsaved, subject: f.Job, within: c.settle(), justified: c.lacksGate})
+		c.begin(transient{of: by, kind: unsaved, subject: f.Job, within: c.settleTime(), justified: c.lacksGate})
 	case fact.Saved:
 		c.end(by, f.Job, unsaved)
 		c.expectRestore(by, f.Job)
@@ -42,7 +42,7 @@ func (c *statesEnd) observeGate(by life, event core.Event) {
 			return topo.IsGate(s.of.node) && s.kind != unrestored
 		})
 		c.begin(transient{
-			of: by, kind: leaderless, outlives: true, within: c.settle(),
+			of: by, kind: leaderless, outlivesProcess: true, within: c.settleTime(),
 			justified: func() bool { return c.isRunning(by) || c.lacksGate() },
 		})
 	}
@@ -51,7 +51,7 @@ func (c *statesEnd) observeGate(by life, event core.Event) {
 // expectRestore requires that another process of a gate continues a stored job when the process by has gone.
 func (c *statesEnd) expectRestore(by life, job string) {
 	c.begin(transient{
-		of: by, kind: unrestored, subject: job, outlives: true, within: c.settle(),
+		of: by, kind: unrestored, subject: job, outlivesProcess: true, within: c.settleTime(),
 		justified: func() bool { return c.isRunning(by) || c.lacksGate() || !c.audit.isStored(job) },
 	})
 }
@@ -69,7 +69,7 @@ func (c *statesEnd) observeManager(by life, event core.Event) {
 func (c *statesEnd) expectLead(by life, datacenter string) {
 	others := slices.DeleteFunc(c.audit.Shape.ManagersOf(datacenter), func(name string) bool { return name == by.node })
 	c.begin(transient{
-		of: by, kind: standingBy, subject: datacenter, within: 6*c.audit.managerHeartbeat() + c.settle(),
+		of: by, kind: standingBy, subject: datacenter, within: 6*c.audit.managerHeartbeat() + c.settleTime(),
 		justified: func() bool { return c.lacksGate() || c.anyServes(others...) },
 	})
 }
@@ -81,7 +81,7 @@ func (c *statesEnd) observeWorker(by life, event core.Event) {
 		if f.Answered {
 			c.end(by, "", withoutReply)
 		} else if !slices.ContainsFunc(c.open, waits) {
-			c.begin(transient{of: by, kind: withoutReply, within: c.settle(), justified: c.lacksManager})
+			c.begin(transient{of: by, kind: withoutReply, within: c.settleTime(), justified: c.lacksManager})
 		}
 	case fact.StopReached:
 		if c.audit.Model.RunsReliably(f.Stream) {

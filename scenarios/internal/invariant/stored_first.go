@@ -57,14 +57,14 @@ func (c *storedFirst) Observe(o check.Observation) error {
 	c.observeGate(by, o)
 	switch f := o.Event.(type) {
 	case fact.Followed: // A client has opened a session for the job.
-		return c.learn(o.Node, ofJob("the acceptance", f.Job, 0))
+		return c.checkStored(o.Node, ofJob("the acceptance", f.Job, 0))
 	case fact.PushIn: // A push has reached a client.
-		return c.learn(o.Node, ofJob("a push", f.Job, f.Number))
+		return c.checkStored(o.Node, ofJob("a push", f.Job, f.Number))
 	case fact.LoadAccepted:
-		return c.learn(o.Node, decision{"the opening", f.Stream, 0})
+		return c.checkStored(o.Node, decision{"the opening", f.Stream, 0})
 	case fact.CancelAnswered:
 		if f.Accepted && !c.stored[ofJob("the end", f.Job, 0)] { // A job without a client may have cancelled itself.
-			return c.learn(o.Node, ofJob("the cancellation", f.Job, 0))
+			return c.checkStored(o.Node, ofJob("the cancellation", f.Job, 0))
 		}
 	case fact.Leads:
 		if stored := c.audit.Model.StoredTerm(f.Datacenter); f.Term > stored {
@@ -128,8 +128,8 @@ func (c *storedFirst) save(u *unsavedDecisions) {
 	u.all, u.writing = u.all[u.writing:], 0
 }
 
-// learn returns an error if a node learns of a decision that is still only in the memory of a gate.
-func (c *storedFirst) learn(node string, d decision) error {
+// checkStored returns an error if a node learns of a decision that is still only in the memory of a gate.
+func (c *storedFirst) checkStored(node string, d decision) error {
 	if isStored, isKnown := c.stored[d]; isStored || !isKnown {
 		return nil
 	}
@@ -143,13 +143,13 @@ func (c *storedFirst) learn(node string, d decision) error {
 	return fmt.Errorf("%s learns of %s of %s before the ledger has it", node, d.what, of)
 }
 
-// learnMark checks an acknowledgement of entries. A job whose end is stored may expire before its next checkpoint. Its
-// late entries are then acknowledged when the job is removed, without being stored.
-func (c *storedFirst) learnMark(worker string, stream stats.Stream, entry uint64) error {
+// checkMarkStored checks an acknowledgement of entries. A job whose end is stored may expire before its next
+// checkpoint. Its late entries are then acknowledged when the job is removed, without being stored.
+func (c *storedFirst) checkMarkStored(worker string, stream stats.Stream, entry uint64) error {
 	if c.stored[ofJob("the end", stream.Job, 0)] {
 		return nil
 	}
-	return c.learn(worker, decision{"an entry", stream, entry})
+	return c.checkStored(worker, decision{"an entry", stream, entry})
 }
 
 func (c *storedFirst) checkFrame(e sim.Exchange, f *frame) error {
@@ -157,7 +157,7 @@ func (c *storedFirst) checkFrame(e sim.Exchange, f *frame) error {
 		return nil
 	}
 	for _, m := range bodyOf[protocol.Marks](f).Marks {
-		if err := c.learnMark(m.Worker, m.Stream, m.Durable); err != nil {
+		if err := c.checkMarkStored(m.Worker, m.Stream, m.Durable); err != nil {
 			return err
 		}
 	}

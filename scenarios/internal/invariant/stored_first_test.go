@@ -24,7 +24,7 @@ func TestAMarkNeedsItsEntryOrTheEndOfItsJobStored(t *testing.T) {
 		for _, f := range facts {
 			c.observeGate(life{}, check.Observation{Event: f})
 		}
-		return c.learnMark("w1", stream, 1)
+		return c.checkMarkStored("w1", stream, 1)
 	}
 	require.NoError(t, markAfter(applies, writes, written))
 	require.NoError(t, markAfter(ends, writes, applies, written))
@@ -51,7 +51,7 @@ func TestARestartedGateStoresACancelThatHadComeTooLate(t *testing.T) {
 	for n, f := range []core.Event{ends, writes, cancels, fact.Restored{}, cancels, writes, fact.Saved{}} {
 		c.observeGate(life{"g1", min(n/3, 1)}, check.Observation{Event: f}) // it restarts after three facts
 	}
-	require.NoError(t, c.learn("c1", ofJob("the cancellation", "", 0)))
+	require.NoError(t, c.checkStored("c1", ofJob("the cancellation", "", 0)))
 }
 
 func TestCheckpointNumbersContinueAfterARestore(t *testing.T) {

@@ -45,8 +45,8 @@ type targetLog struct {
 	first, last          time.Duration // when the first and the last request were received
 }
 
-// logOf returns what the target has seen of a job.
-func (a *Audit) logOf(job string, file *generate.JobFile) *targetLog {
+// targetLogOf returns what the target has seen of a job.
+func (a *Audit) targetLogOf(job string, file *generate.JobFile) *targetLog {
 	l := &targetLog{file: file, attempts: a.Truth.ofJob(job), warmUps: map[string]time.Duration{}}
 	for _, w := range a.allWitnesses() { // a witness observes a client's session
 		if w.session.Job() == job {

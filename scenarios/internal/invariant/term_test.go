@@ -14,7 +14,7 @@ import (
 func TestAnEndedTermStaysEndedWhenItsGateStartsTheNextTerm(t *testing.T) {
 	var gate leadingGate
 	for token := range uint64(2) {
-		gate.show(nil, check.Observation{Node: "g1", Event: fact.TermBegan{Token: token + 1}})
+		gate.appendVisible(nil, check.Observation{Node: "g1", Event: fact.TermBegan{Token: token + 1}})
 		assert.True(t, gate.lasts([]string{"election", "term"}))
 		assert.True(t, gate.lasts([]string{"election", "upkeep"}))
 		assert.False(t, gate.lasts([]string{"election", "term"}))

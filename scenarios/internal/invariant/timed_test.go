@@ -35,15 +35,15 @@ func in(task string, m action) action {
 	return m
 }
 
-// lingering returns an action that starts a task which runs for one minute.
-func lingering(seconds float64, node, task string) action {
+// startTask returns an action that starts a task which runs for one minute.
+func startTask(seconds float64, node, task string) action {
 	return in(task, action{time.Duration(seconds * float64(time.Second)), node, func(env core.Env) {
 		_ = env.Sleep(env.Context(), time.Minute)
 	}})
 }
 
-// slept returns an action that does nothing, so that the run lasts until its time.
-func slept(seconds float64) action {
+// runUntil returns an action that does nothing, so that the run lasts until its time.
+func runUntil(seconds float64) action {
 	return action{time.Duration(seconds * float64(time.Second)), topo.Gate, func(core.Env) {}}
 }
 

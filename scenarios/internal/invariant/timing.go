@@ -11,11 +11,11 @@ import (
 type timing struct {
 	// delayed returns the total time for which a node was paused and its tasks were delayed so far; nil over TCP. A
 	// time limit for a node is extended by the amount by which this total grows while the limit runs.
-	delayed   func(node string) time.Duration
-	now       func() time.Duration
-	isRunning func(life) bool
-	faultsEnd func() time.Duration // when the last fault of the run ends
-	settle    func() time.Duration // the time that the cluster may take to recover; see Audit.SettleTime
+	delayed    func(node string) time.Duration
+	now        func() time.Duration
+	isRunning  func(life) bool
+	faultsEnd  func() time.Duration // when the last fault of the run ends
+	settleTime func() time.Duration // the time that the cluster may take to recover; see Audit.SettleTime
 }
 
 // timing returns the Audit's timing.
@@ -37,7 +37,7 @@ func (a *Audit) timing() timing {
 			}
 			return total
 		},
-		now: a.World.Now, settle: a.SettleTime,
+		now: a.World.Now, settleTime: a.SettleTime,
 		isRunning: func(l life) bool { return a.nodeOf(l) != nil },
 		// Disturbed is the time until which nodes are down for other reasons than injected faults.
 		faultsEnd: func() time.Duration { return max(a.World.FaultsEnd(), a.Disturbed) },
@@ -50,8 +50,8 @@ type life struct {
 	incarnation int
 }
 
-// measured reports whether durations can be checked.
-func (p timing) measured() bool { return p.delayed != nil }
+// canMeasure reports whether durations can be checked.
+func (p timing) canMeasure() bool { return p.delayed != nil }
 
 // stopwatch measures how long a node takes for something, without its delays.
 type stopwatch struct {
@@ -59,17 +59,17 @@ type stopwatch struct {
 	delayed time.Duration
 }
 
-func (p timing) start(node string, at time.Duration) stopwatch {
-	if !p.measured() {
+func (p timing) startStopwatch(node string, at time.Duration) stopwatch {
+	if !p.canMeasure() {
 		return stopwatch{}
 	}
 	return stopwatch{at, p.delayed(node)}
 }
 
-// taken returns the time from the start of the stopwatch until at, without the node's delays in between.
-func (p timing) taken(w stopwatch, node string, at time.Duration) time.Duration {
+// netElapsed returns the time from the start of the stopwatch until at, without the node's delays in between.
+func (p timing) netElapsed(w stopwatch, node string, at time.Duration) time.Duration {
 	return at - w.at - (p.delayed(node) - w.delayed)
 }
 
-// drifted returns how long d may take on the slowest monotonic clock.
-func drifted(d time.Duration) time.Duration { return d + d/20 }
+// withClockDrift returns how long d may take on the slowest monotonic clock.
+func withClockDrift(d time.Duration) time.Duration { return d + d/20 }

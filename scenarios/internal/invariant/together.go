@@ -49,15 +49,15 @@ func (c *together) Observe(o check.Observation) error {
 		*after = append(*after, f.On)
 		slices.Sort(*after)
 	case fact.Opened:
-		if f.Stream.Attempt > 1 || !c.measured() {
+		if f.Stream.Attempt > 1 || !c.canMeasure() {
 			return nil
 		}
 		after := *c.after.get(workflowKey{f.Stream.Job, f.Stream.Workflow})
 		first := c.opened.get(groupKey{life{o.Node, o.Incarnation}, f.Stream.Job, strings.Join(after, "\n")})
 		if first.workflow == "" {
-			*first = opening{f.Stream.Workflow, c.start(o.Node, o.At)}
+			*first = opening{f.Stream.Workflow, c.startStopwatch(o.Node, o.At)}
 		}
-		if apart := c.taken(first.since, o.Node, o.At); apart > maxApart {
+		if apart := c.netElapsed(first.since, o.Node, o.At); apart > maxApart {
 			return fmt.Errorf("workflow %s of job %s starts %v after %s, must start with it", f.Stream.Workflow,
 				f.Stream.Job, apart, first.workflow)
 		}

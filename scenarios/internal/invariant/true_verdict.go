@@ -46,7 +46,7 @@ func (c *trueVerdict) checkFrame(e sim.Exchange, f *frame) error {
 // End implements check.Invariant.
 func (c *trueVerdict) End() error {
 	for _, x := range c.audit.exits {
-		seen := c.audit.logOf(x.job, x.file)
+		seen := c.audit.targetLogOf(x.job, x.file)
 		var err error
 		for i, line := range x.conditions() {
 			t := x.file.Thresholds[i]

@@ -35,10 +35,10 @@ func (v *views) filter(o check.Observation) {
 	if v.leading == nil {
 		leader = append(leader, o)
 	} else {
-		leader = v.leading.show(leader, o)
+		leader = v.leading.appendVisible(leader, o)
 	}
 	for _, shown := range leader {
-		stored = v.ledger.show(stored, shown)
+		stored = v.ledger.appendVisible(stored, shown)
 	}
 	v.shown[leaderFacts], v.shown[storedFacts] = leader, stored
 }

@@ -63,8 +63,8 @@ func TestCancelledJobEndsAndItsLoadStops(t *testing.T) {
 		return at(seconds, "w-a1", &released{stream: aStream, n: 1}) // The worker's engine starts one request.
 	}
 	timedTests{
-		{"in time", []action{runs, cancel, sends(4), ends(12), slept(60)}, ""},
-		{"not in time", []action{runs, cancel, slept(16)}, "after its cancel was accepted"},
+		{"in time", []action{runs, cancel, sends(4), ends(12), runUntil(60)}, ""},
+		{"not in time", []action{runs, cancel, runUntil(16)}, "after its cancel was accepted"},
 		{"load continues", []action{runs, cancel, sends(4.2)}, "must stop within"},
 	}.test(t, newOneOutcome)
 }
@@ -117,9 +117,9 @@ func TestNodesStopInTimeAfterAShutdownRequest(t *testing.T) {
 	leaving := at(1, "w-a1", fact.Leaving{Waits: "1 attempt"})
 	gone := action{20 * time.Second, "w-a1", nil}
 	timedTests{
-		{"it goes", []action{leaving, gone, slept(60)}, ""},
-		{"it waits for nothing more", []action{leaving, at(30, "w-a1", fact.Leaving{}), slept(60)}, ""},
-		{"it stays", []action{leaving, slept(60)}, "w-a1 still runs"},
+		{"it goes", []action{leaving, gone, runUntil(60)}, ""},
+		{"it waits for nothing more", []action{leaving, at(30, "w-a1", fact.Leaving{}), runUntil(60)}, ""},
+		{"it stays", []action{leaving, runUntil(60)}, "w-a1 still runs"},
 	}.test(t, newLiveness)
 }
 
@@ -132,10 +132,10 @@ func TestAJobMayRunUntilItsExtendedDeadline(t *testing.T) {
 			at(1, "g1", accepted, planned), at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}),
 		}, "nothing was counted"},
 		{"until its extended deadline", []action{
-			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), slept(70),
+			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), runUntil(70),
 		}, ""},
 		{"no longer", []action{
-			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), slept(99),
+			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), runUntil(99),
 		}, "is not terminal"},
 	}.test(t, newLiveness)
 }

@@ -45,11 +45,11 @@ func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool
 // checkAccess requires that a client can see, cancel and change a job if and only if it has the right to.
 func (j *job) checkAccess() (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
-		if may := j.model.mayUse(c, j, needed); !c.moved && !j.submitted.moved &&
+		if may := j.model.mayUse(c, j, needed); !c.changedTeam && !j.submitted.changedTeam &&
 			(succeeded && !may || refused && may) {
 			// endedIn is the simulator's step in which the call ended. blame attributes the error to that step, and
 			// earliest keeps the error with the earlier step.
-			err = earliest(err, c.endedIn.blame(fmt.Errorf(
+			err = earliest(err, c.endEvent.blame(fmt.Errorf(
 				"it belongs to %s of %q, and the %s by %s of %q at +%v has the error %s",
 				j.submitted.by.name, j.submitted.rights.Group, what, c.by.name, c.rights.Group, c.began,
 				fmt.Sprint(c.err))))
@@ -67,7 +67,7 @@ func (j *job) checkAccess() (err error) {
 		check("change", &c.call, gate.ShareCancel, c.err == nil, refused)
 	}
 	for _, f := range j.followers {
-		f.moved = j.model.rightsOf(f.by.name).Group != f.rights.Group
+		f.changedTeam = j.model.rightsOf(f.by.name).Group != f.rights.Group
 		check("session", &f.call, gate.ShareLook, len(f.statuses) > 0, false)
 	}
 	return err
@@ -76,19 +76,19 @@ func (j *job) checkAccess() (err error) {
 // checkSubmissions requires that the gate accepts the submissions that it should, and refuses the others.
 func (m *Model) checkSubmissions() (first error) {
 	for _, s := range m.submissions {
-		if s.moved {
+		if s.changedTeam {
 			continue
 		}
-		if err := s.endedIn.blame(m.checkSubmission(s)); err != nil {
+		if err := s.endEvent.blame(m.checkSubmission(s)); err != nil {
 			where := fmt.Sprintf("the submission of %q by %s at +%v", s.key, s.by.name, s.began)
-			first = earliest(first, in(where, err)) // in prefixes the error with where.
+			first = earliest(first, wrap(where, err)) // in prefixes the error with where.
 		}
 	}
 	return first
 }
 
 // checkSubmission judges the response to one submission. reaction is the longest time that a cluster without faults
-// takes to respond. faults.took and faults.before measure time without the delays of nodes.
+// takes to respond. faults.netElapsed and faults.before measure time without the delays of nodes.
 func (m *Model) checkSubmission(s *submission) error {
 	var earlier []*submission // other submissions with the same key
 	for _, other := range m.submissions {
@@ -101,10 +101,10 @@ func (m *Model) checkSubmission(s *submission) error {
 	case want == nil && (errors.Is(s.err, rpc.Invalid) || errors.Is(s.err, rpc.NotPermitted)),
 		errors.Is(s.err, rpc.Conflict) && !slices.ContainsFunc(earlier, s.differs):
 		return fmt.Errorf("nothing speaks against it, and it is refused: %w", s.err)
-	case want != nil && (s.err == nil || m.faults.isCalm() && len(earlier) == 0 && !errors.Is(s.err, want)):
+	case want != nil && (s.err == nil || m.faults.isFaultFree() && len(earlier) == 0 && !errors.Is(s.err, want)):
 		return fmt.Errorf("its error is %s, must be %w", fmt.Sprint(s.err), want)
 	case s.err == nil && s.response.Known:
-		if len(earlier) == 0 && m.faults.isCalm() {
+		if len(earlier) == 0 && m.faults.isFaultFree() {
 			return fmt.Errorf("its key is new, and is said to be known as job %s", s.response.Job)
 		}
 		if s.differs(m.byID[s.response.Job].submitted) {
@@ -112,12 +112,12 @@ func (m *Model) checkSubmission(s *submission) error {
 		}
 	case s.err == nil:
 		return m.checkBudget(&s.call, &s.rights, m.byID[s.response.Job], highestRate(&s.spec, nil), 1)
-	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, core.ErrIndefinite) && s.began > m.faults.lastJoined &&
-		m.faults.took(s.began, s.ended) > reaction:
+	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, core.ErrIndefinite) && s.began > m.faults.lastManagerJoin &&
+		m.faults.netElapsed(s.began, s.ended) > maxLag:
 		return fmt.Errorf("nothing has failed, and it gets no response: %w", s.err)
 	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gate.DefaultConfig().Jobs &&
 		(!m.shape.Certificates || m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs):
-		lastTry := call{began: m.faults.before(s.ended, reaction), ended: s.ended}
+		lastTry := call{began: m.faults.before(s.ended, maxLag), ended: s.ended}
 		if !m.mayExceed(&lastTry, &s.rights, nil, highestRate(&s.spec, nil), 1) {
 			return fmt.Errorf("it is within its budget, and is refused: %w", s.err)
 		}
@@ -178,11 +178,11 @@ const rounding = 1e-6
 // checkBudget requires that the rate and the number of new jobs that the gate granted in a call were within the team's
 // budget, together with the team's other jobs that certainly had not ended.
 func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64, jobs uint32) error {
-	for _, j := range m.known() {
-		ends, _ := j.lifetime()
-		if j != granted && !j.submitted.moved && j.submitted.rights.Group == r.Group &&
+	for _, j := range m.knownJobs() {
+		ends, _ := j.endBounds()
+		if j != granted && !j.submitted.changedTeam && j.submitted.rights.Group == r.Group &&
 			j.submitted.ended < c.began && c.ended < ends {
-			rate += highestRate(&j.spec, j.confirmed(c.began))
+			rate += highestRate(&j.spec, j.confirmedChanges(c.began))
 			jobs += min(jobs, 1)
 		}
 	}
@@ -196,26 +196,26 @@ func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64,
 // mayExceed reports whether a refused call may have exceeded the team's budget. Unlike checkBudget, it counts every
 // other job that may have been active during the call.
 func (m *Model) mayExceed(c *call, r *gate.Rights, refused *job, rate float64, jobs uint32) bool {
-	for _, j := range m.known() {
-		_, ended := j.lifetime()
-		if j != refused && (j.submitted.moved || j.submitted.rights.Group == r.Group) &&
+	for _, j := range m.knownJobs() {
+		_, ended := j.endBounds()
+		if j != refused && (j.submitted.changedTeam || j.submitted.rights.Group == r.Group) &&
 			j.submitted.began <= c.ended && c.began <= ended {
-			rate += highestRate(&j.spec, j.confirmed(never))
+			rate += highestRate(&j.spec, j.confirmedChanges(never))
 			jobs += min(jobs, 1)
 		}
 	}
 	return r.Jobs > 0 && jobs > r.Jobs || r.Rate > 0 && rate > float64(r.Rate)-rounding
 }
 
-// lifetime returns the earliest and the latest time at which a job may have ended.
-func (j *job) lifetime() (soonest, latest time.Duration) {
+// endBounds returns the earliest and the latest time at which a job may have ended.
+func (j *job) endBounds() (soonest, latest time.Duration) {
 	if !j.faults.hasSteadyClock() {
 		return 0, never
 	}
-	soonest, latest = j.submitted.began, j.end().at
+	soonest, latest = j.submitted.began, j.finalStatus().at
 	for s := range j.statuses {
-		soonest = max(soonest, j.submitted.began+shortest(s.value.Elapsed))
-		if j.faults.isCalm() && s.value.State.Terminal() {
+		soonest = max(soonest, j.submitted.began+minWithDrift(s.value.Elapsed))
+		if j.faults.isFaultFree() && s.value.State.Terminal() {
 			soonest = j.submitted.began + s.value.Elapsed
 			return soonest, min(latest, j.submitted.ended+s.value.Elapsed)
 		}

@@ -19,11 +19,11 @@ func (j *job) checkArithmetic() error {
 	for i := range j.spec.Workflows {
 		w := &j.spec.Workflows[i]
 		plan := w.Plan
-		if end := j.end().value; end != nil {
+		if end := j.finalStatus().value; end != nil {
 			plan.Changes = changesOf(end.Changes, w.Name)
 		}
-		if err := cmp.Or(checkSchedule(&plan), checkSum(j.of(w.Name, ""))); err != nil {
-			return in("workflow "+w.Name, err)
+		if err := cmp.Or(checkSchedule(&plan), checkSum(j.attemptsOf(w.Name, ""))); err != nil {
+			return wrap("workflow "+w.Name, err)
 		}
 	}
 	return nil

@@ -15,8 +15,8 @@ import (
 
 // user is a client's process.
 type user struct {
-	name       string
-	unattended time.Duration // how long the client's jobs may run while nobody follows them; see client.Config
+	name            string
+	unattendedLimit time.Duration // how long the client's jobs may run while nobody follows them; see client.Config
 }
 
 // RecordClient records the node and the configuration of a client.
@@ -28,17 +28,17 @@ func (m *Model) RecordClient(c *client.Client, node string, config *client.Confi
 type call struct {
 	by           *user
 	rights       gate.Rights // the client's rights when the call began
-	moved        bool        // the client has changed its team since the call began
+	changedTeam  bool        // the client has changed its team since the call began
 	began, ended time.Duration
-	endedIn      event // the node and the simulator's step at which the call ended
+	endEvent     event // the node and the simulator's step at which the call ended
 	err          error
 }
 
 var errOpen = errors.New("no response yet")
 
-// do makes a call by running f, and stores its details in made and its response in response. record adds the call to
-// the model, and is called under the lock.
-func do[T any](m *Model, c *client.Client, made *call, response *T, record func(), f func() (T, error)) (T, error) {
+// recordCall makes a call by running f, and stores its details in made and its response in response. record adds the
+// call to the model, and is called under the lock.
+func recordCall[T any](m *Model, c *client.Client, made *call, response *T, record func(), f func() (T, error)) (T, error) {
 	m.locked(func() {
 		by := cmp.Or(m.clients[c], &user{})
 		*made = call{by: by, rights: m.rightsOf(by.name), began: m.faults.now(), ended: never, err: errOpen}
@@ -46,8 +46,8 @@ func do[T any](m *Model, c *client.Client, made *call, response *T, record func(
 	})
 	out, err := f()
 	m.locked(func() {
-		*response, made.err, made.ended, made.endedIn = out, err, m.faults.now(), m.here(made.by.name)
-		made.moved = m.rightsOf(made.by.name).Group != made.rights.Group
+		*response, made.err, made.ended, made.endEvent = out, err, m.faults.now(), m.eventNow(made.by.name)
+		made.changedTeam = m.rightsOf(made.by.name).Group != made.rights.Group
 	})
 	return out, err
 }
@@ -62,7 +62,7 @@ type submission struct {
 // Submit submits a job, with its name as the key.
 func (m *Model) Submit(ctx context.Context, c *client.Client, spec protocol.JobSpec) (protocol.Submitted, error) {
 	s := &submission{key: spec.Name, spec: clone(&spec)}
-	response, err := do(m, c, &s.call, &s.response, func() { m.submissions = append(m.submissions, s) },
+	response, err := recordCall(m, c, &s.call, &s.response, func() { m.submissions = append(m.submissions, s) },
 		func() (protocol.Submitted, error) { return c.Submit(ctx, s.key, spec) })
 	if err == nil {
 		m.locked(func() { m.accept(s) })
@@ -97,7 +97,7 @@ func clone(spec *protocol.JobSpec) (out protocol.JobSpec) {
 // Team returns the group for which a job was submitted; it is empty if that is not known.
 func (m *Model) Team(job string) (team string) {
 	m.locked(func() {
-		if s := m.job(job).submitted; s != nil && !s.moved {
+		if s := m.job(job).submitted; s != nil && !s.changedTeam {
 			team = s.rights.Group
 		}
 	})
@@ -112,7 +112,7 @@ type query struct {
 // Status asks for the status of a job.
 func (m *Model) Status(ctx context.Context, c *client.Client, job string) (protocol.JobStatus, error) {
 	q := &query{}
-	return do(m, c, &q.call, &q.status, func() { m.job(job).queries = append(m.job(job).queries, q) },
+	return recordCall(m, c, &q.call, &q.status, func() { m.job(job).queries = append(m.job(job).queries, q) },
 		func() (protocol.JobStatus, error) { return c.Status(ctx, job) })
 }
 
@@ -125,7 +125,7 @@ type cancellation struct {
 // Cancel cancels a job.
 func (m *Model) Cancel(ctx context.Context, c *client.Client, job, reason string) (protocol.Cancelling, error) {
 	x := &cancellation{reason: reason}
-	return do(m, c, &x.call, &x.response, func() { m.job(job).cancels = append(m.job(job).cancels, x) },
+	return recordCall(m, c, &x.call, &x.response, func() { m.job(job).cancels = append(m.job(job).cancels, x) },
 		func() (protocol.Cancelling, error) { return c.Cancel(ctx, job, reason) })
 }
 
@@ -138,7 +138,7 @@ type change struct {
 // Change changes the load of a job.
 func (m *Model) Change(ctx context.Context, c *client.Client, request protocol.Change) (protocol.Changed, error) {
 	x, job := &change{request: request}, request.Job
-	return do(m, c, &x.call, &x.response, func() { m.job(job).changes = append(m.job(job).changes, x) },
+	return recordCall(m, c, &x.call, &x.response, func() { m.job(job).changes = append(m.job(job).changes, x) },
 		func() (protocol.Changed, error) { return c.Change(ctx, request) })
 }
 
@@ -148,29 +148,29 @@ func (m *Model) MayChange(job string) (may bool) {
 	return may
 }
 
-// ExpectMeasured requires that the result of a job counts every request. Call it if the scenario disturbs no worker or
-// manager.
-func (m *Model) ExpectMeasured(job string) { m.locked(func() { m.job(job).undisturbed = true }) }
+// ExpectAllCounted requires that the result of a job counts every request. Call it if the scenario disturbs no worker
+// or manager.
+func (m *Model) ExpectAllCounted(job string) { m.locked(func() { m.job(job).undisturbed = true }) }
 
 // ExpectChangesArrive requires that all workers follow all changes of a job. Call it if the scenario makes the changes
 // early enough for that.
 func (m *Model) ExpectChangesArrive(job string) { m.locked(func() { m.job(job).changesArrive = true }) }
 
-// told is a value that a client has received, with the time and the event of its arrival.
-type told[T any] struct {
-	value T
-	at    time.Duration
-	in    event
+// clientReceipt is a value that a client has received, with the time and the event of its arrival.
+type clientReceipt[T any] struct {
+	value     T
+	at        time.Duration
+	arrivedIn event
 }
 
 // follower is a session, and what one subscription to it has received.
 type follower struct {
 	call
 	session   *client.Session
-	statuses  []*told[protocol.JobStatus]
-	workflows []*told[protocol.WorkflowResult]
-	results   []*told[protocol.JobResult]
-	windows   []*told[[]stats.Window]
+	statuses  []*clientReceipt[protocol.JobStatus]
+	workflows []*clientReceipt[protocol.WorkflowResult]
+	results   []*clientReceipt[protocol.JobResult]
+	windows   []*clientReceipt[[]stats.Window]
 }
 
 // Follow records a session. The caller must subscribe the callbacks to it.
@@ -188,31 +188,31 @@ func (m *Model) Follow(c *client.Client, session *client.Session) client.Callbac
 }
 
 // into returns a callback that appends each value that the follower receives to list.
-func into[T any](m *Model, f *follower, list *[]*told[T]) func(T) {
+func into[T any](m *Model, f *follower, list *[]*clientReceipt[T]) func(T) {
 	return func(value T) {
-		m.locked(func() { *list = append(*list, &told[T]{value, m.faults.now(), m.here(f.by.name)}) })
+		m.locked(func() { *list = append(*list, &clientReceipt[T]{value, m.faults.now(), m.eventNow(f.by.name)}) })
 	}
 }
 
 // statuses yields all statuses of a job that clients were told.
-func (j *job) statuses(yield func(told[*protocol.JobStatus]) bool) {
+func (j *job) statuses(yield func(clientReceipt[*protocol.JobStatus]) bool) {
 	for _, f := range j.followers {
 		for i := range f.statuses {
-			if !yield(told[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at, f.statuses[i].in}) {
+			if !yield(clientReceipt[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at, f.statuses[i].arrivedIn}) {
 				return
 			}
 		}
 	}
 	for _, q := range j.queries {
-		if q.err == nil && !yield(told[*protocol.JobStatus]{&q.status, q.ended, q.endedIn}) {
+		if q.err == nil && !yield(clientReceipt[*protocol.JobStatus]{&q.status, q.ended, q.endEvent}) {
 			return
 		}
 	}
 }
 
-// end returns the first terminal status of a job that any client received; its value is nil if there is none.
-func (j *job) end() told[*protocol.JobStatus] {
-	first := told[*protocol.JobStatus]{at: never}
+// finalStatus returns the first terminal status of a job that any client received; its value is nil if there is none.
+func (j *job) finalStatus() clientReceipt[*protocol.JobStatus] {
+	first := clientReceipt[*protocol.JobStatus]{at: never}
 	for s := range j.statuses {
 		if s.value.State.Terminal() && s.at < first.at {
 			first = s
@@ -222,10 +222,10 @@ func (j *job) end() told[*protocol.JobStatus] {
 }
 
 // results returns all revisions of a job's result that clients were told.
-func (j *job) results() (all []told[*protocol.JobResult]) {
+func (j *job) results() (all []clientReceipt[*protocol.JobResult]) {
 	for _, f := range j.followers {
 		for i := range f.results {
-			all = append(all, told[*protocol.JobResult]{&f.results[i].value, f.results[i].at, f.results[i].in})
+			all = append(all, clientReceipt[*protocol.JobResult]{&f.results[i].value, f.results[i].at, f.results[i].arrivedIn})
 		}
 	}
 	return all

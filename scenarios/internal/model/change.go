@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// confirmed returns the changes of a job (a new rate, a pause or a resume) that the gate had confirmed before a time,
-// in the order in which they take effect.
-func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
+// confirmedChanges returns the changes of a job (a new rate, a pause or a resume) that the gate had confirmed before a
+// time, in the order in which they take effect.
+func (j *job) confirmedChanges(before time.Duration) (all []protocol.WorkflowChange) {
 	for _, c := range j.changes {
 		if c.err == nil && c.ended < before {
 			all = append(all, c.response.Workflows...)
@@ -23,7 +23,7 @@ func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
 	}
 	slices.SortStableFunc(all, func(a, b protocol.WorkflowChange) int {
 		// Changes that take effect at the same time are ordered as in the gate's final status.
-		stated := cmp.Or(j.end().value, &protocol.JobStatus{}).Changes
+		stated := cmp.Or(j.finalStatus().value, &protocol.JobStatus{}).Changes
 		return cmp.Or(cmp.Compare(a.Change.At, b.Change.At), slices.Index(stated, a)-slices.Index(stated, b))
 	})
 	return all
@@ -33,7 +33,7 @@ func (j *job) confirmed(before time.Duration) (all []protocol.WorkflowChange) {
 // reaction is the longest time that an undelayed cluster needs to pass a change on.
 func (j *job) mayBeLate() bool {
 	return slices.ContainsFunc(j.changes, func(c *change) bool {
-		return j.faults.took(c.began, c.began+j.gate.Heartbeat) < reaction
+		return j.faults.netElapsed(c.began, c.began+j.gate.Heartbeat) < maxLag
 	})
 }
 
@@ -42,14 +42,14 @@ func (j *job) checkChanges() error {
 	for _, c := range j.changes {
 		if err := j.checkChange(c); err != nil {
 			// blame attributes the error to the event in which the call has ended.
-			return in(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), c.endedIn.blame(err))
+			return wrap(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), c.endEvent.blame(err))
 		}
 	}
-	end := j.end().value
+	end := j.finalStatus().value
 	if end == nil {
 		return nil
 	}
-	for _, c := range j.confirmed(never) {
+	for _, c := range j.confirmedChanges(never) {
 		if !slices.Contains(end.Changes, c) {
 			return fmt.Errorf("the gate has confirmed %+v, and states %+v", c, end.Changes)
 		}
@@ -58,7 +58,7 @@ func (j *job) checkChanges() error {
 		requested := slices.ContainsFunc(j.changes, func(c *change) bool {
 			refused := errors.Is(c.err, rpc.Invalid) || errors.Is(c.err, rpc.NotPermitted) ||
 				errors.Is(c.err, rpc.Conflict)
-			return c.asks(made) && !(refused && j.faults.isCalm())
+			return c.asks(made) && !(refused && j.faults.isFaultFree())
 		})
 		twice := slices.ContainsFunc(end.Changes[:i], func(other protocol.WorkflowChange) bool {
 			return other.Key == made.Key && other.Workflow == made.Workflow
@@ -96,15 +96,15 @@ func (j *job) checkChange(c *change) error {
 	if c.err != nil {
 		return j.checkRefusedChange(c)
 	}
-	targets, before := j.targets(&c.request), j.confirmed(c.began)
+	targets, before := j.targets(&c.request), j.confirmedChanges(c.began)
 	for _, made := range c.response.Workflows {
 		if !c.asks(made) || !slices.Contains(targets, j.workflow(made.Workflow)) {
 			return fmt.Errorf("it is confirmed as %+v", made)
 		}
-		if origin, _ := span(j.of(made.Workflow, "")); j.faults.isCalm() && origin != never {
+		if origin, _ := timeSpanOf(j.attemptsOf(made.Workflow, "")); j.faults.isFaultFree() && origin != never {
 			at := origin + made.Change.At - j.gate.Heartbeat // a change takes effect a heartbeat after it is made
 			if at < c.began || at > c.ended &&
-				j.faults.took(j.faults.before(origin, reaction), origin) < at-c.ended-reaction {
+				j.faults.netElapsed(j.faults.before(origin, maxLag), origin) < at-c.ended-maxLag {
 				return fmt.Errorf("it takes effect after %v of a plan that began at +%v: "+
 					"so it was made at +%v, must be +%v to +%v", made.Change.At, origin, at, c.began, c.ended)
 			}
@@ -119,14 +119,14 @@ func (j *job) checkChange(c *change) error {
 	}
 	// The budget is not checked if the rate does not rise, or if the job's submitter has moved to another team.
 	rate := highestRate(&j.spec, slices.Concat(before, c.response.Workflows))
-	if rate <= highestRate(&j.spec, j.others(c))+rounding || j.submitted.moved {
+	if rate <= highestRate(&j.spec, j.otherChanges(c))+rounding || j.submitted.changedTeam {
 		return nil
 	}
 	return j.model.checkBudget(&c.call, &j.submitted.rights, j, rate, 0)
 }
 
-// others returns the changes that the job's other requests may have made before the given request ended.
-func (j *job) others(than *change) (all []protocol.WorkflowChange) {
+// otherChanges returns the changes that the job's other requests may have made before the given request ended.
+func (j *job) otherChanges(than *change) (all []protocol.WorkflowChange) {
 	for _, c := range j.changes {
 		if c != than && c.began <= than.ended && c.err != nil && !errors.Is(c.err, rpc.NotPermitted) {
 			all = append(all, j.requested(c)...)
@@ -178,19 +178,19 @@ func (j *job) isPaused(before time.Duration) (paused, sure bool) {
 // isSteady reports whether a workflow certainly ran on all of its workers during a request and until that took effect,
 // and no other request was under way.
 func (j *job) isSteady(w *protocol.WorkflowSpec, c *change) bool {
-	attempts := j.of(w.Name, "")
+	attempts := j.attemptsOf(w.Name, "")
 	_, sure := j.isPaused(c.began)
 	return j.faults.isUndisturbed(&c.call) && len(attempts) > 0 && j.cancelledBefore(c.ended) == nil &&
-		(sure || len(changesOf(j.confirmed(c.began), w.Name)) > 0) &&
+		(sure || len(changesOf(j.confirmedChanges(c.began), w.Name)) > 0) &&
 		!slices.ContainsFunc(j.changes, func(other *change) bool {
 			unknown := other.err != nil && !j.faults.isUndisturbed(&other.call)
 			return other != c && other.began <= c.ended && (other.ended >= c.began || unknown)
 		}) &&
 		!slices.ContainsFunc(attempts, func(a *attempt) bool {
-			from := j.faults.before(a.began, reaction)
+			from := j.faults.before(a.began, maxLag)
 			elapsed := c.ended - from + j.gate.Heartbeat
 			plan := a.Plan
-			plan.Changes = changesOf(j.confirmed(c.began), w.Name)
+			plan.Changes = changesOf(j.confirmedChanges(c.began), w.Name)
 			return a.began >= c.began || a.ended < from+elapsed || elapsed >= plan.Duration || !plan.HasRest(elapsed) ||
 				hangs(a)
 		})
@@ -198,13 +198,13 @@ func (j *job) isSteady(w *protocol.WorkflowSpec, c *change) bool {
 
 // checkRefusedChange requires a reason for a refusal.
 func (j *job) checkRefusedChange(c *change) error {
-	targets, before := j.targets(&c.request), j.confirmed(c.began)
-	if !j.faults.isUndisturbed(&c.call) || c.moved || j.submitted.moved ||
+	targets, before := j.targets(&c.request), j.confirmedChanges(c.began)
+	if !j.faults.isUndisturbed(&c.call) || c.changedTeam || j.submitted.changedTeam ||
 		!j.model.mayUse(&c.call, j, gate.ShareCancel) {
 		return nil
 	}
 	if errors.Is(c.err, rpc.NotPermitted) {
-		rate := highestRate(&j.spec, slices.Concat(j.others(c), j.requested(c)))
+		rate := highestRate(&j.spec, slices.Concat(j.otherChanges(c), j.requested(c)))
 		if !j.model.mayExceed(&c.call, &j.submitted.rights, j, rate, 0) {
 			return fmt.Errorf("it is within its budget, and is refused: %w", c.err)
 		}

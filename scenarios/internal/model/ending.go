@@ -25,22 +25,22 @@ func (j *job) cancelledBefore(at time.Duration) *cancellation {
 
 // checkEnding checks how a job has ended.
 func (j *job) checkEnding() error {
-	end := j.end() // the first terminal status that a client has received, with its time
+	end := j.finalStatus() // the first terminal status that a client has received, with its time
 	if end.value == nil {
 		return nil
 	}
 	err := cmp.Or(j.checkNotEarly(end.value), j.checkDelivered(end.value))
-	if err == nil && j.faults.isCalm() {
+	if err == nil && j.faults.isFaultFree() {
 		err = j.checkCalmEnding(end.value)
 	}
-	return in(fmt.Sprintf("it is %v after %v, of which it waited %v (%q)", end.value.State, end.value.Elapsed,
+	return wrap(fmt.Sprintf("it is %v after %v, of which it waited %v (%q)", end.value.State, end.value.Elapsed,
 		end.value.Waited, end.value.Message), err)
 }
 
 // resultWait returns how long the gate waits for other datacenters after the first result, and stuck how long load may
 // make no progress before the gate gives it up.
-func (j *job) resultWait() time.Duration { return cmp.Or(j.spec.ResultWait, j.gate.ResultWait) }
-func (j *job) stuck() time.Duration      { return cmp.Or(j.spec.Stuck, j.gate.Stuck) }
+func (j *job) resultWait() time.Duration   { return cmp.Or(j.spec.ResultWait, j.gate.ResultWait) }
+func (j *job) stuckTimeout() time.Duration { return cmp.Or(j.spec.Stuck, j.gate.Stuck) }
 
 // checkNotEarly requires that a job does not give up a datacenter before one of its limits is reached.
 func (j *job) checkNotEarly(end *protocol.JobStatus) error {
@@ -50,14 +50,14 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 	ran := end.Elapsed - end.Waited
 	// A gate's clock has lost time, so the elapsed time may lack the time without a gate.
 	if j.faults.gateSetBack && len(j.attempts) > 0 {
-		ran = max(ran, j.end().at-j.attempts[0].began)
+		ran = max(ran, j.finalStatus().at-j.attempts[0].began)
 	}
 	for _, r := range j.results() {
 		for i, w := range r.value.Workflows {
 			spec := &j.spec.Workflows[i]
-			sent := func(datacenter string) bool { return len(j.of(w.Workflow, datacenter)) > 0 }
+			sent := func(datacenter string) bool { return len(j.attemptsOf(w.Workflow, datacenter)) > 0 }
 			limit := min(end.Deadline-end.Deadline/10, spec.Plan.Duration+j.resultWait(),
-				j.stuck()+spec.Target.Timeout)
+				j.stuckTimeout()+spec.Target.Timeout)
 			if slices.ContainsFunc(w.Missing, sent) && ran < limit {
 				return fmt.Errorf("workflow %s was given up in %v, which has %v", w.Workflow, w.Missing, limit)
 			}
@@ -68,10 +68,10 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 	}
 	// The argument selects the limit: true if the job waits for missing nodes, false if it waits for other jobs.
 	wait := j.maxWait(false)
-	if !j.faults.isCalm() || j.mayWaitForNodes() {
+	if !j.faults.isFaultFree() || j.mayWaitForNodes() {
 		wait = min(wait, j.maxWait(true))
 	}
-	return between("its wait", end.Waited, wait, never)
+	return checkRange("its wait", end.Waited, wait, never)
 }
 
 // checkDelivered requires that a job which has sent all its load completes, and counts all of that load. Outages of the
@@ -84,7 +84,7 @@ func (j *job) checkDelivered(end *protocol.JobStatus) error {
 	for _, w := range j.spec.Workflows {
 		for _, datacenter := range j.spec.Datacenters {
 			cores := uint32(0)
-			for _, a := range j.of(w.Name, datacenter) {
+			for _, a := range j.attemptsOf(w.Name, datacenter) {
 				if a.err == nil && a.ended != never {
 					// The width of a share is its number of cores.
 					cores += a.Plan.Shares[len(a.Plan.Shares)-1].Width
@@ -95,9 +95,9 @@ func (j *job) checkDelivered(end *protocol.JobStatus) error {
 			}
 		}
 	}
-	origin, ended := span(j.attempts)
-	left := min(j.deadline()-(ended-origin), j.resultWait(), j.stuck())
-	if left < j.faults.settle()+j.openingDelay(origin) || end.State == protocol.JobCompleted {
+	origin, ended := timeSpanOf(j.attempts)
+	left := min(j.deadline()-(ended-origin), j.resultWait(), j.stuckTimeout())
+	if left < j.faults.recoveryTime()+j.openingDelay(origin) || end.State == protocol.JobCompleted {
 		return nil
 	}
 	return fmt.Errorf("it must be COMPLETED: the target received all of it from +%v to +%v, with %v to spare, "+
@@ -106,7 +106,7 @@ func (j *job) checkDelivered(end *protocol.JobStatus) error {
 
 // openingDelay returns how much of a job's deadline may have passed before its load began at origin.
 func (j *job) openingDelay(origin time.Duration) time.Duration {
-	return max(origin-j.submitted.began-j.end().value.Waited, 0)
+	return max(origin-j.submitted.began-j.finalStatus().value.Waited, 0)
 }
 
 // checkCalmEnding requires that, in a calm run (a run without faults), the final state of each workflow follows from
@@ -146,9 +146,9 @@ func (j *job) outcome(w *protocol.WorkflowSpec, end *protocol.JobStatus) protoco
 			return protocol.WorkflowSkipped
 		}
 	}
-	_, missing := fill(w.Target, func(workflow, name string) (load.Value, bool) {
+	_, missing := fillPlaceholders(w.Target, func(workflow, name string) (load.Value, bool) {
 		v, ok := j.provided(workflow, name, nil)
-		return v, j.workflow(workflow) != nil && (ok || isCounted(name))
+		return v, j.workflow(workflow) != nil && (ok || isRequestCount(name))
 	})
 	if missing != "" {
 		return protocol.WorkflowFailed
@@ -156,10 +156,10 @@ func (j *job) outcome(w *protocol.WorkflowSpec, end *protocol.JobStatus) protoco
 	datacenters, sure := j.datacentersOf()
 	failed := 0
 	for _, datacenter := range datacenters {
-		attempts := j.of(w.Name, datacenter)
+		attempts := j.attemptsOf(w.Name, datacenter)
 		// reaction is the longest time that a cluster without faults takes to pass something on through all roles. An
 		// attempt is reliable if its engine sends everything that is due, unless it returns an error.
-		if !sure || j.resultWait() < w.Target.Timeout+2*reaction ||
+		if !sure || j.resultWait() < w.Target.Timeout+2*maxLag ||
 			slices.ContainsFunc(attempts, func(a *attempt) bool { return !a.reliable }) {
 			return protocol.WorkflowUnknown
 		}
@@ -201,7 +201,9 @@ func (a *attempt) isBusy() bool {
 
 // mayWaitForNodes reports whether the cluster is too small for a job, or the job was submitted before all managers had
 // registered.
-func (j *job) mayWaitForNodes() bool { return j.lacksRoom() || j.submitted.began < j.faults.lastJoined }
+func (j *job) mayWaitForNodes() bool {
+	return j.lacksRoom() || j.submitted.began < j.faults.lastManagerJoin
+}
 
 // lacksRoom reports whether a job needs a datacenter, or more cores, than the cluster has.
 func (j *job) lacksRoom() bool {
@@ -222,7 +224,7 @@ func (j *job) checkCancelled(end *protocol.JobStatus) error {
 			return nil
 		}
 	}
-	if limit := j.submitted.by.unattended; limit > 0 && end.Elapsed >= limit &&
+	if limit := j.submitted.by.unattendedLimit; limit > 0 && end.Elapsed >= limit &&
 		!slices.ContainsFunc(j.followers, func(f *follower) bool { return f.by == j.submitted.by }) {
 		return nil
 	}

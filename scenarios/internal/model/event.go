@@ -15,8 +15,8 @@ type event struct {
 	node string
 }
 
-// here returns the present step as an event of a node.
-func (m *Model) here(node string) event {
+// eventNow returns the present step as an event of a node.
+func (m *Model) eventNow(node string) event {
 	if m.faults.world == nil {
 		return event{}
 	}

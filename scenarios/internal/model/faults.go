@@ -16,31 +16,31 @@ import (
 // faults is what went wrong in a run, as far as the model knows. It decides how much of the elapsed time counts against
 // the time limits of the rules.
 type faults struct {
-	world  *sim.World           // nil over TCP
-	settle func() time.Duration // how long the cluster may take to recover fully from a fault
+	world        *sim.World           // nil over TCP
+	recoveryTime func() time.Duration // how long the cluster may take to recover fully from a fault
 
-	declared  bool          // the script injects no fault without informing the model
-	aimed     bool          // the script calls Disturb for each fault; see ExpectRecovery
-	calmUntil time.Duration // the first call of Disturb, or never; later time does not count for limits
-	failed    []string      // the workers named in calls of Disturb
-	pressure  bool          // a manager has an external source of backpressure
-	outages   int           // the number of ledger outages
-	boots     []boot
-	epoch     stats.Time    // the reading of the gate's wall clock when the run began
-	silence   time.Duration // the longest time for which a worker may run load without a response
-	delays    []delay
-	down      map[string]bool // the nodes that were down at the last sample
+	declared         bool          // the script injects no fault without informing the model
+	aimed            bool          // the script calls Disturb for each fault; see ExpectRecovery
+	firstDisturbance time.Duration // the first call of Disturb, or never; later time does not count for limits
+	failed           []string      // the workers named in calls of Disturb
+	pressure         bool          // a manager has an external source of backpressure
+	outages          int           // the number of ledger outages
+	boots            []boot
+	epoch            stats.Time    // the reading of the gate's wall clock when the run began
+	maxSilence       time.Duration // the longest time for which a worker may run load without a response
+	delays           []delay
+	down             map[string]bool // the nodes that were down at the last sample
 
-	joined     []string      // the datacenters in which a manager has begun to lead
-	lastJoined time.Duration // when the latest of those managers began to lead
+	joined          []string      // the datacenters in which a manager has begun to lead
+	lastManagerJoin time.Duration // when the latest of those managers began to lead
 	// The range of epoch, by the wall clocks of all gates when they used their ledger.
 	earliestEpoch, latestEpoch stats.Time
 	gateSetBack                bool // a gate has read its ledger with a clock that was behind, or was suspended
 	managerSuspended           bool
 
-	// settleFaults derives these fields at the end of the run.
-	gateRestarted, wallMoved bool // wallMoved: a wall clock may differ from virtual time
-	kind                     runKind
+	// classifyFaults derives these fields at the end of the run.
+	gateRestarted, wallClockMoved bool // wallClockMoved: a wall clock may differ from virtual time
+	kind                          runKind
 }
 
 // runKind classifies a run by its faults, which decide the rules that apply.
@@ -67,12 +67,12 @@ type delay struct{ at, sum time.Duration }
 // Watch tells the model its World. declared means that the script injects no faults by itself.
 func (m *Model) Watch(world *sim.World, declared bool, settle func() time.Duration) {
 	m.faults.world, m.faults.declared, m.faults.down = world, declared, map[string]bool{}
-	m.faults.settle, m.faults.calmUntil, m.terms = settle, never, map[string]uint64{}
+	m.faults.recoveryTime, m.faults.firstDisturbance, m.terms = settle, never, map[string]uint64{}
 	world.Every(256, m.faults.sample)
 }
 
-// Declare promises that the script tells the model of every fault that it injects, other than crashes.
-func (m *Model) Declare() { m.faults.declared = true }
+// DeclareAllFaults promises that the script tells the model of every fault that it injects, other than crashes.
+func (m *Model) DeclareAllFaults() { m.faults.declared = true }
 
 // ExpectRecovery promises that the script tells the model of every fault, by Disturb.
 func (m *Model) ExpectRecovery() { m.faults.declared, m.faults.aimed = true, true }
@@ -82,7 +82,7 @@ func (m *Model) ExpectRecovery() { m.faults.declared, m.faults.aimed = true, tru
 func (m *Model) Disturb(worker string) {
 	m.locked(func() {
 		if f := &m.faults; f.aimed {
-			f.calmUntil = min(f.calmUntil, f.now())
+			f.firstDisturbance = min(f.firstDisturbance, f.now())
 			if worker != "" {
 				f.failed = append(f.failed, worker)
 			}
@@ -107,7 +107,7 @@ func (m *Model) Booted(node string, env core.Env) {
 func (m *Model) RecordManager(c *manager.Config) {
 	m.locked(func() {
 		m.faults.pressure = m.faults.pressure || c.ExtraFill != nil && !m.faults.aimed
-		m.faults.silence = max(m.faults.silence, c.Dead+c.Grace)
+		m.faults.maxSilence = max(m.faults.maxSilence, c.Dead+c.Grace)
 	})
 }
 
@@ -136,14 +136,14 @@ func (f *faults) sample() {
 // the task, when the stall ends.
 const maxStall = 100 * time.Millisecond
 
-// took returns the time between two moments, minus the delays of all nodes. Time after calmUntil does not count. If in
-// doubt, the result is too short rather than too long.
-func (f *faults) took(from, to time.Duration) time.Duration {
+// netElapsed returns the time between two moments, minus the delays of all nodes. Time after firstDisturbance does not
+// count. If in doubt, the result is too short rather than too long.
+func (f *faults) netElapsed(from, to time.Duration) time.Duration {
 	counted := to // delays that were sampled up to this time are subtracted; see maxStall
-	if to > f.calmUntil {
-		counted = min(to, f.calmUntil+maxStall)
+	if to > f.firstDisturbance {
+		counted = min(to, f.firstDisturbance+maxStall)
 	}
-	from, to = min(from, f.calmUntil), min(to, f.calmUntil)
+	from, to = min(from, f.firstDisturbance), min(to, f.firstDisturbance)
 	all, before := f.delays, time.Duration(0)
 	first := sort.Search(len(all), func(i int) bool { return all[i].at >= from-maxStall })
 	last := sort.Search(len(all)-1, func(i int) bool { return all[i].at > counted })
@@ -153,14 +153,14 @@ func (f *faults) took(from, to time.Duration) time.Duration {
 	return to - from - max(all[last].sum-before, 0)
 }
 
-// settleFaults decides which kind of run it was.
-func (m *Model) settleFaults() {
+// classifyFaults decides which kind of run it was.
+func (m *Model) classifyFaults() {
 	f := &m.faults
-	f.gateRestarted, f.wallMoved = m.shape.Gates > 0, f.world == nil || m.ClockSpread() > 0 || f.gateSetBack
+	f.gateRestarted, f.wallClockMoved = m.shape.Gates > 0, f.world == nil || m.ClockSpread() > 0 || f.gateSetBack
 	if m.faults.world == nil {
 		return
 	}
-	if m.shape.Gates > 0 && !f.wallMoved { // The first gate, whose clock Booted has read, may never have led.
+	if m.shape.Gates > 0 && !f.wallClockMoved { // The first gate, whose clock Booted has read, may never have led.
 		f.epoch = cmp.Or(f.latestEpoch, f.epoch)
 	}
 	other := !f.declared || f.pressure ||
@@ -168,7 +168,7 @@ func (m *Model) settleFaults() {
 		slices.ContainsFunc(m.faults.world.RareBranches(), func(b sim.RareBranch) bool { return b.Taken })
 	for _, c := range m.faults.world.FaultCounts() {
 		wall := c.Kind == sim.FaultWallSkew || c.Kind == sim.FaultWallDrift || c.Kind == sim.FaultWallJump
-		f.wallMoved = f.wallMoved || wall && c.Injected > 0
+		f.wallClockMoved = f.wallClockMoved || wall && c.Injected > 0
 		other = other || c.Injected > 0 && c.Kind != sim.FaultCrash && c.Kind != sim.FaultCrashForGood
 	}
 	var crashed []string
@@ -185,7 +185,7 @@ func (m *Model) settleFaults() {
 	f.gateRestarted = f.gateRestarted || gateCrashed
 	away := gateCrashed || f.outages > 0
 	switch {
-	case f.aimed && !other && (f.calmUntil != never || m.shape.Gates+m.shape.Standbys > 0):
+	case f.aimed && !other && (f.firstDisturbance != never || m.shape.Gates+m.shape.Standbys > 0):
 		f.kind = interrupted
 		if len(f.failed) > 0 {
 			f.kind = workersFailed
@@ -217,21 +217,21 @@ const (
 	WorkersFailed  = "workers failed, and the cluster had to recover"
 )
 
-func (f *faults) isCalm() bool { return f.kind == calm }
+func (f *faults) isFaultFree() bool { return f.kind == calm }
 
 // losesNothing reports whether the run had no faults, or only interruptions.
-func (f *faults) losesNothing() bool { return f.isCalm() || f.kind == interrupted }
+func (f *faults) losesNothing() bool { return f.isFaultFree() || f.kind == interrupted }
 
 // isUndisturbed reports whether no fault can have affected a call.
 func (f *faults) isUndisturbed(c *call) bool {
-	return f.isCalm() || f.losesNothing() && c.ended < f.calmUntil
+	return f.isFaultFree() || f.losesNothing() && c.ended < f.firstDisturbance
 }
 
 // hasSteadyClock reports whether the clock of every job has followed virtual time, apart from drift. A jump of a gate's
 // wall clock can affect a job's clock in two cases. A restarted gate restores the job's clock from its wall clock. And
 // if a manager has counted its suspension twice, the jump can make that wrong count look right.
 func (f *faults) hasSteadyClock() bool {
-	return f.world != nil && (!f.wallMoved || !f.gateRestarted && !f.managerSuspended)
+	return f.world != nil && (!f.wallClockMoved || !f.gateRestarted && !f.managerSuspended)
 }
 
 // MayLoseTime reports whether it is possible that no node knows for how long a job's load has run. That happens if a
@@ -259,10 +259,10 @@ func (f *faults) bootedIn(node string, from, until time.Duration) bool {
 	})
 }
 
-// longest and shortest bound how long d may last on a monotonic clock that drifts.
-func longest(d time.Duration) time.Duration  { return d + d/18 + time.Millisecond }
-func shortest(d time.Duration) time.Duration { return d - d/18 - time.Millisecond }
+// maxWithDrift and shortest bound how long d may last on a monotonic clock that drifts.
+func maxWithDrift(d time.Duration) time.Duration { return d + d/18 + time.Millisecond }
+func minWithDrift(d time.Duration) time.Duration { return d - d/18 - time.Millisecond }
 
-// reaction is the longest time that a cluster without faults takes to pass something on through all roles, with a write
+// maxLag is the longest time that a cluster without faults takes to pass something on through all roles, with a write
 // to the ledger at each step. Delays of nodes are added to it.
-const reaction = 700 * time.Millisecond
+const maxLag = 700 * time.Millisecond

@@ -24,7 +24,7 @@ func (j *job) explain(err error) error {
 		slices.SortStableFunc(causes, func(a, b trace.Event) int { return cmp.Compare(a.Step, b.Step) })
 		earlier.Causes = causes[max(0, len(causes)-maxCauses):]
 	}
-	return in("job "+j.id+" ("+j.spec.Name+")", err)
+	return wrap("job "+j.id+" ("+j.spec.Name+")", err)
 }
 
 // history returns what clients have requested of a job and were told, and the job's attempts. If the given node has run
@@ -33,25 +33,25 @@ func (j *job) history(node string) (all []trace.Event) {
 	add := func(e event, format string, args ...any) {
 		all = append(all, trace.Event{Step: e.Step, At: e.At, Lane: e.node, Text: fmt.Sprintf(format, args...)})
 	}
-	add(j.submitted.endedIn, "has submitted job %s for the datacenters %v", j.id, j.spec.Datacenters)
+	add(j.submitted.endEvent, "has submitted job %s for the datacenters %v", j.id, j.spec.Datacenters)
 	for _, c := range j.changes {
 		for _, made := range c.response.Workflows {
-			add(c.endedIn, "has changed workflow %s: %s", made.Workflow, describeChange(made.Change))
+			add(c.endEvent, "has changed workflow %s: %s", made.Workflow, describeChange(made.Change))
 		}
 	}
 	for _, c := range j.cancels {
-		add(c.endedIn, "has requested a cancel%s", withError(c.err))
+		add(c.endEvent, "has requested a cancel%s", withError(c.err))
 	}
 	isWorker := slices.ContainsFunc(j.attempts, func(a *attempt) bool { return a.node == node })
 	for _, a := range j.attempts {
 		if isWorker && a.node != node {
 			continue
 		}
-		add(a.beganIn, "begins to run %v", a.Stream)
-		add(a.endedIn, "has run %v: %d arrivals%s", a.Stream, a.tally.Counts.Planned(), withError(a.err))
+		add(a.beginEvent, "begins to run %v", a.Stream)
+		add(a.endEvent, "has run %v: %d arrivals%s", a.Stream, a.tally.Counts.Planned(), withError(a.err))
 	}
-	if end := j.end(); end.value != nil {
-		add(end.in, "is told that the job is %v", end.value.State)
+	if end := j.finalStatus(); end.value != nil {
+		add(end.arrivedIn, "is told that the job is %v", end.value.State)
 	}
 	return all
 }

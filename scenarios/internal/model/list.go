@@ -26,7 +26,7 @@ type listing struct {
 // List lists the newest jobs.
 func (m *Model) List(ctx context.Context, c *client.Client, limit uint32) (protocol.JobList, error) {
 	l := &listing{limit: limit}
-	return do(m, c, &l.call, &l.list, func() { m.lists = append(m.lists, l) },
+	return recordCall(m, c, &l.call, &l.list, func() { m.lists = append(m.lists, l) },
 		func() (protocol.JobList, error) { return c.List(ctx, limit) })
 }
 
@@ -34,10 +34,10 @@ func (m *Model) List(ctx context.Context, c *client.Client, limit uint32) (proto
 // began.
 func (m *Model) checkLists() error {
 	for _, l := range m.lists {
-		if l.err == nil && !l.moved {
+		if l.err == nil && !l.changedTeam {
 			if err := cmp.Or(m.checkList(l), m.checkListedAll(l)); err != nil {
 				// blame attributes the error to the node and the step at which the call ended.
-				return in(fmt.Sprintf("the list that %s asked for at +%v", l.by.name, l.began), l.endedIn.blame(err))
+				return wrap(fmt.Sprintf("the list that %s asked for at +%v", l.by.name, l.began), l.endEvent.blame(err))
 			}
 		}
 	}
@@ -61,7 +61,7 @@ func (m *Model) checkList(l *listing) error {
 		}
 		newer = j
 		if err := j.checkListed(l, &listed); err != nil {
-			return in("job "+j.id, err)
+			return wrap("job "+j.id, err)
 		}
 	}
 	return nil
@@ -71,7 +71,7 @@ func (m *Model) checkList(l *listing) error {
 // position in the queue. reaction is the longest time that a cluster without faults takes to pass something through all
 // roles.
 func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
-	if !j.submitted.moved && !j.model.mayUse(&l.call, j, gate.ShareLook) {
+	if !j.submitted.changedTeam && !j.model.mayUse(&l.call, j, gate.ShareLook) {
 		return fmt.Errorf("it belongs to %s", j.submitted.by.name)
 	}
 	received, owner := sum(j.attempts).InRequests().Counts, ""
@@ -80,24 +80,24 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 	}
 	err := cmp.Or(equal("its name", listed.Name, j.spec.Name), equal("its owner", listed.Owner, owner))
 	if !slices.ContainsFunc(j.spec.Workflows, hasSteps) {
-		err = cmp.Or(err, between("what it has sent", listed.Sent, 0, received.Sent()),
-			between("what has failed", listed.Failed, 0, received.Errors()))
+		err = cmp.Or(err, checkRange("what it has sent", listed.Sent, 0, received.Sent()),
+			checkRange("what has failed", listed.Failed, 0, received.Errors()))
 	}
 	if _, requests := j.planned(nil); len(j.changes) == 0 {
 		err = cmp.Or(err, equal("what it plans", listed.Planned, requests))
 	}
 	if j.faults.hasSteadyClock() {
-		err = cmp.Or(err, between("its age", listed.Age, shortest(l.began-j.submitted.ended),
-			longest(l.ended-j.submitted.began)))
+		err = cmp.Or(err, checkRange("its age", listed.Age, minWithDrift(l.began-j.submitted.ended),
+			maxWithDrift(l.ended-j.submitted.began)))
 	}
 	if listed.State > protocol.JobQueued {
 		err = cmp.Or(err, equal("the time until it starts", listed.StartsIn, 0))
-	} else if listed.Place > 0 && j.faults.isCalm() && !j.mayWaitForNodes() {
+	} else if listed.Place > 0 && j.faults.isFaultFree() && !j.mayWaitForNodes() {
 		if other := j.onlyBefore(l); other != nil && listed.Place == 1 {
-			origin, _ := span(other.attempts)
+			origin, _ := timeSpanOf(other.attempts)
 			left := max(origin+other.spec.Workflows[0].Plan.Duration-l.began, time.Second)
-			err = cmp.Or(err, between("the time until it starts", listed.StartsIn, left-reaction, left+reaction))
-		} else if len(j.attempts) > 0 && j.faults.took(j.submitted.ended, l.began) > reaction {
+			err = cmp.Or(err, checkRange("the time until it starts", listed.StartsIn, left-maxLag, left+maxLag))
+		} else if len(j.attempts) > 0 && j.faults.netElapsed(j.submitted.ended, l.began) > maxLag {
 			err = cmp.Or(err, equal("whether its start is estimated", listed.StartsIn > 0, true))
 		}
 	}
@@ -106,8 +106,8 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 			continue
 		}
 		counts, _, _ := s.value.InRequests()
-		err = cmp.Or(err, between("what it has sent", listed.Sent, counts.Sent(), math.MaxUint64),
-			between("what has failed", listed.Failed, counts.Errors(), listed.Sent))
+		err = cmp.Or(err, checkRange("what it has sent", listed.Sent, counts.Sent(), math.MaxUint64),
+			checkRange("what has failed", listed.Failed, counts.Errors(), listed.Sent))
 		if s.value.State.Terminal() {
 			err = cmp.Or(err, equal("its state", listed.State, s.value.State), equal("its place", listed.Place, 0),
 				equal("its message", listed.Message, s.value.Message))
@@ -120,17 +120,17 @@ func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 // only one other job, whose single workflow runs. If j can start while that job runs, j does not wait, although it is
 // listed as queued for a moment.
 func (j *job) onlyBefore(l *listing) *job {
-	others := slices.DeleteFunc(j.model.known(), func(other *job) bool {
-		_, ended := other.lifetime()
-		return other == j || other.submitted.began > l.ended || ended < j.faults.before(l.began, reaction)
+	others := slices.DeleteFunc(j.model.knownJobs(), func(other *job) bool {
+		_, ended := other.endBounds()
+		return other == j || other.submitted.began > l.ended || ended < j.faults.before(l.began, maxLag)
 	})
 	if len(others) != 1 || len(j.spec.Datacenters) == 0 ||
-		len(others[0].spec.Workflows) != 1 || j.faults.took(l.began-reaction, l.ended) < reaction-engineStep {
+		len(others[0].spec.Workflows) != 1 || j.faults.netElapsed(l.began-maxLag, l.ended) < maxLag-maxEngineLag {
 		return nil
 	}
-	origin, last := span(others[0].attempts)
-	ended, _ := others[0].lifetime()
-	if first, _ := span(j.attempts); first < last || j.fitsBeside(l.began, l.ended) ||
+	origin, last := timeSpanOf(others[0].attempts)
+	ended, _ := others[0].endBounds()
+	if first, _ := timeSpanOf(j.attempts); first < last || j.fitsBeside(l.began, l.ended) ||
 		origin > l.began || ended < l.ended || j.submitted.ended > l.began {
 		return nil
 	}
@@ -140,19 +140,19 @@ func (j *job) onlyBefore(l *listing) *job {
 // checkListedAll requires that a list covers exactly the jobs that its client may see. A job that exceeds the limit of
 // the list must be counted in JobList.Omitted. It checks only calm runs, which have no faults.
 func (m *Model) checkListedAll(l *listing) error {
-	if !m.faults.isCalm() {
+	if !m.faults.isFaultFree() {
 		return nil
 	}
 	certain, possible := 0, 0
-	for _, j := range m.known() {
-		from, until := j.lifetime()
-		if j.submitted.began > l.ended || !j.submitted.moved && !m.mayUse(&l.call, j, gate.ShareLook) {
+	for _, j := range m.knownJobs() {
+		from, until := j.endBounds()
+		if j.submitted.began > l.ended || !j.submitted.changedTeam && !m.mayUse(&l.call, j, gate.ShareLook) {
 			continue
 		}
-		if until == never || m.faults.took(until, max(until, l.began)) < m.keptAtMost() {
+		if until == never || m.faults.netElapsed(until, max(until, l.began)) < m.maxRetention() {
 			possible++
 		}
-		if j.submitted.moved || j.submitted.ended >= l.began || l.ended >= from+m.gate.Retention {
+		if j.submitted.changedTeam || j.submitted.ended >= l.began || l.ended >= from+m.gate.Retention {
 			continue
 		}
 		certain++
@@ -163,7 +163,7 @@ func (m *Model) checkListedAll(l *listing) error {
 				j.id, j.submitted.ended, n, l.list.Omitted)
 		}
 	}
-	return between("the number of jobs, with omitted ones,", len(l.list.Jobs)+int(l.list.Omitted), certain, possible)
+	return checkRange("the number of jobs, with omitted ones,", len(l.list.Jobs)+int(l.list.Omitted), certain, possible)
 }
 
 // keptListing is a client's call for the results that a gate has kept of ended jobs, with the response.
@@ -175,24 +175,24 @@ type keptListing struct {
 	file    []byte
 }
 
-// Kept lists the result files that a gate has kept of ended jobs.
-func (m *Model) Kept(ctx context.Context, c *client.Client, name string, limit uint32) (protocol.KeptList, error) {
+// ListResults lists the result files that a gate has kept of ended jobs.
+func (m *Model) ListResults(ctx context.Context, c *client.Client, name string, limit uint32) (protocol.KeptList, error) {
 	k := &keptListing{request: protocol.KeptRequest{Name: name, Limit: limit}}
-	return do(m, c, &k.call, &k.list, func() { m.kept = append(m.kept, k) },
+	return recordCall(m, c, &k.call, &k.list, func() { m.kept = append(m.kept, k) },
 		func() (protocol.KeptList, error) { return c.Kept(ctx, name, limit) })
 }
 
 // KeptFile reads a result that a gate has kept.
 func (m *Model) KeptFile(ctx context.Context, c *client.Client, job string) ([]byte, error) {
 	k := &keptListing{job: job}
-	return do(m, c, &k.call, &k.file, func() { m.kept = append(m.kept, k) },
+	return recordCall(m, c, &k.call, &k.file, func() { m.kept = append(m.kept, k) },
 		func() ([]byte, error) { return c.KeptFile(ctx, job) })
 }
 
 // checkKept requires that clients get the kept results that they may see. These do not change during a run.
 func (m *Model) checkKept() error {
 	for _, k := range m.kept {
-		if k.moved || k.err != nil && !errors.Is(k.err, rpc.NotPermitted) {
+		if k.changedTeam || k.err != nil && !errors.Is(k.err, rpc.NotPermitted) {
 			continue
 		}
 		var want protocol.KeptList
@@ -216,8 +216,8 @@ func (m *Model) checkKept() error {
 				equal("whether its file is whole", bytes.Equal(k.file, file), permitted))
 		}
 		if err != nil {
-			return in(fmt.Sprintf("the kept results that %s asked for at +%v", k.by.name, k.began),
-				k.endedIn.blame(err))
+			return wrap(fmt.Sprintf("the kept results that %s asked for at +%v", k.by.name, k.began),
+				k.endEvent.blame(err))
 		}
 	}
 	return nil

@@ -27,9 +27,9 @@ func (j *job) checkLosses() error {
 				continue
 			}
 			err := cmp.Or(j.checkLoss(l), j.checkBound(l), j.checkSuccessor(r.value, l),
-				between("its part of the job's unknown requests", l.AtMost, 0, r.value.Books.Sum.Unknown))
+				checkRange("its part of the job's unknown requests", l.AtMost, 0, r.value.Books.Sum.Unknown))
 			if err != nil {
-				return in(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream), r.in.blame(err))
+				return wrap(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream), r.arrivedIn.blame(err))
 			}
 		}
 	}
@@ -44,7 +44,7 @@ func (j *job) checkLoss(l *protocol.LostStream) error {
 	if l.At == 0 || l.Why == "" && j.model.running[l.Stream] != nil {
 		return fmt.Errorf("it must say when and why, and has the time %v and the reason %q", l.At, l.Why)
 	}
-	next, end := l.Stream, j.end().value
+	next, end := l.Stream, j.finalStatus().value
 	next.Attempt++
 	if a := j.model.running[next]; a != nil && a.worker != l.Next {
 		return equal("its successor", l.Next, a.worker)
@@ -64,7 +64,7 @@ func (j *job) checkLoss(l *protocol.LostStream) error {
 	counted, _ := l.Applied.Add(l.Refused)
 	err := cmp.Or(equal("its worker", l.Worker, a.worker), atMost("it", counted, a.tally.Counts))
 	if l.Answered {
-		return cmp.Or(err, equal("what its worker has reported", seen(counted), seen(a.tally.Counts)),
+		return cmp.Or(err, equal("what its worker has reported", countsAtEnd(counted), countsAtEnd(a.tally.Counts)),
 			equal("what is unknown after that", l.AtMost, 0))
 	}
 	return err
@@ -115,43 +115,43 @@ func (f *faults) closedAt(l *protocol.LostStream) time.Duration {
 func (j *job) checkBound(l *protocol.LostStream) error {
 	var shard []*attempt
 	var earlier uint64 // arrivals before the lost attempt began
-	for _, a := range j.of(l.Stream.Workflow, l.Stream.Datacenter) {
+	for _, a := range j.attemptsOf(l.Stream.Workflow, l.Stream.Datacenter) {
 		if a.Stream.Shard == l.Stream.Shard {
 			shard = append(shard, a)
 		}
 		if a.Stream.Shard == l.Stream.Shard && a.Stream.Attempt < l.Stream.Attempt {
-			earlier = max(earlier, a.Plan.Before(shortest(a.From))+uint64(len(a.arrivals))*8/9)
+			earlier = max(earlier, a.Plan.Before(minWithDrift(a.From))+uint64(len(a.arrivals))*8/9)
 		}
 	}
-	if len(shard) == 0 || shard[0].Plan.Closed || len(j.changes) > 0 || j.faults.wallMoved {
+	if len(shard) == 0 || shard[0].Plan.Closed || len(j.changes) > 0 || j.faults.wallClockMoved {
 		return nil
 	}
 	plan, origin := shard[0].Plan, j.submitted.began
 	// mayRun is how long a worker may go on sending load without a response from its manager.
-	mayRun := j.faults.silence + j.faults.silence/10
+	mayRun := j.faults.maxSilence + j.faults.maxSilence/10
 	if j.model.shape.Standbys > 0 {
 		mayRun = plan.Duration // the worker may run on under a manager that does not know that it was replaced
 	}
 	if a := j.model.running[l.Stream]; j.faults.kind == workersCrashed {
-		origin, _ = span(shard)
-		origin = j.faults.before(origin, reaction)
+		origin, _ = timeSpanOf(shard)
+		origin = j.faults.before(origin, maxLag)
 		if a != nil {
-			earlier = plan.Before(j.faults.before(a.began, reaction) - shard[0].origin())
+			earlier = plan.Before(j.faults.before(a.began, maxLag) - shard[0].planStart())
 		}
 		if a != nil && !j.faults.bootedIn(a.node, a.began, j.faults.closedAt(l)) {
 			mayRun = 0 // the worker had already been silent for mayRun when its attempt was closed
 		}
 	}
-	elapsed := longest(j.faults.closedAt(l)-origin) + mayRun
+	elapsed := maxWithDrift(j.faults.closedAt(l)-origin) + mayRun
 	due := plan.Before(elapsed + elapsed/10 + 1)
-	return between("the number of unknown requests", l.AtMost, 0, due-min(due, earlier+l.Applied.Planned()))
+	return checkRange("the number of unknown requests", l.AtMost, 0, due-min(due, earlier+l.Applied.Planned()))
 }
 
 // before returns the latest time that lies at least d before at, not counting the delays of nodes.
 func (f *faults) before(at, d time.Duration) time.Duration {
-	from := min(at, f.calmUntil) - d
-	for from > 0 && f.took(from, at) < d {
-		from -= engineStep
+	from := min(at, f.firstDisturbance) - d
+	for from > 0 && f.netElapsed(from, at) < d {
+		from -= maxEngineLag
 	}
 	return from
 }
@@ -172,13 +172,13 @@ func (j *job) checkSuccessor(r *protocol.JobResult, l *protocol.LostStream) erro
 	}
 	next := l.Stream
 	next.Attempt++
-	mayStart := j.faults.closedAt(l) + j.faults.silence + j.faults.silence/10
-	if b := j.model.running[next]; b != nil && spare && j.faults.took(mayStart, b.began) > reaction {
-		return b.beganIn.blame(
+	mayStart := j.faults.closedAt(l) + j.faults.maxSilence + j.faults.maxSilence/10
+	if b := j.model.running[next]; b != nil && spare && j.faults.netElapsed(mayStart, b.began) > maxLag {
+		return b.beginEvent.blame(
 			fmt.Errorf("it was closed at +%v, and its successor began at +%v", j.faults.closedAt(l), b.began))
 	}
 	if n := a.Plan.Arrivals(); spare && l.Next == "" && n > 0 &&
-		j.faults.took(mayStart, a.origin()+a.Plan.At(n-1)) > reaction {
+		j.faults.netElapsed(mayStart, a.planStart()+a.Plan.At(n-1)) > maxLag {
 		return fmt.Errorf("it was closed at +%v, and nobody ran the rest of its plan", j.faults.closedAt(l))
 	}
 	return nil

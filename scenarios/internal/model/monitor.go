@@ -25,16 +25,16 @@ func (m *Model) Monitor(node string, r interface{ Run() error }) {
 		all, free := r.Cores()
 		unregistered = r.Ready()
 		err = cmp.Or(equal("the number of its cores", all, m.cores()),
-			between("the number of its free cores", free, 0, all),
+			checkRange("the number of its free cores", free, 0, all),
 			equal("the number of its live workers", counted(r.Workers(), "live"), uint64(m.shape.Workers)))
 	case *worker.Worker:
 		err = cmp.Or(r.Ready(), m.monitorRequests(r.Requests(), node))
 	}
-	if m.faults.now() > registered || len(m.faults.joined) == m.shape.Datacenters {
+	if m.faults.now() > registeredBy || len(m.faults.joined) == m.shape.Datacenters {
 		err = cmp.Or(err, unregistered)
 	}
 	// Keep the first error, attributed to the node's present step. The function in prefixes an error with its place.
-	m.locked(func() { m.broken = cmp.Or(m.broken, m.here(node).blame(in("what "+node+" shows", err))) })
+	m.locked(func() { m.violation = cmp.Or(m.violation, m.eventNow(node).blame(wrap("what "+node+" shows", err))) })
 }
 
 func counted(counters []role.Counter, name string) (n uint64) {
@@ -59,15 +59,15 @@ func (m *Model) monitorJobs(g *gate.Gate, node string) error {
 		m.locked(func() {
 			j := m.job(id)
 			// A told is a received value with the time and the step of its arrival.
-			j.reports = append(j.reports, told[*protocol.JobStatus]{&report.Status, m.faults.now(), m.here(node)})
+			j.reports = append(j.reports, clientReceipt[*protocol.JobStatus]{&report.Status, m.faults.now(), m.eventNow(node)})
 			err = cmp.Or(atMost("it", report.Status.Totals, totals), atMost("it", totals, sum(j.attempts).Counts))
 		})
 		if slices.ContainsFunc(ended, func(e gate.EndedJob) bool { return e.ID == id }) {
-			err = cmp.Or(err, between("the number of jobs that ended like it", g.Ended()[report.Status.State], 1,
+			err = cmp.Or(err, checkRange("the number of jobs that ended like it", g.Ended()[report.Status.State], 1,
 				math.MaxUint64))
 		}
 		if err != nil {
-			return in("job "+id, err)
+			return wrap("job "+id, err)
 		}
 	}
 	return nil
@@ -95,12 +95,12 @@ func (m *Model) monitorRequests(counters []role.Counter, node string) error {
 					continue
 				}
 				possible, _ = possible.Add(a.tally.Counts)
-				if a.ended < m.faults.now()-2*reaction {
+				if a.ended < m.faults.now()-2*maxLag {
 					certain, _ = certain.Add(a.tally.Counts)
 				}
 			}
 		}
 	})
-	return cmp.Or(between("the number of its successes", counted(counters, "ok"), certain.OK, possible.OK),
-		between("the number of its failures", counted(counters, "failed"), certain.Failed, possible.Failed))
+	return cmp.Or(checkRange("the number of its successes", counted(counters, "ok"), certain.OK, possible.OK),
+		checkRange("the number of its failures", counted(counters, "failed"), certain.Failed, possible.Failed))
 }

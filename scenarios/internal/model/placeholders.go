@@ -13,8 +13,8 @@ import (
 // placeholder matches "${name}", with the quotes around it if it has both.
 var placeholder = regexp.MustCompile(`"\$\{([\w.-]+)\}"|\$\{([\w.-]+)\}`)
 
-// isCounted reports whether name is one of the request counts that every workflow provides as a value.
-func isCounted(name string) bool { return name == "sent" || name == "ok" || name == "failed" }
+// isRequestCount reports whether name is one of the request counts that every workflow provides as a value.
+func isRequestCount(name string) bool { return name == "sent" || name == "ok" || name == "failed" }
 
 // filler puts secrets, and the values of earlier workflows, into a target. It knows the forms that scenarios use: in
 // the path of a URL, and in headers and JSON bodies whose values need no escapes.
@@ -25,9 +25,9 @@ type filler struct {
 	missing  string       // the first placeholder without a value
 }
 
-// fill returns the target that workers must get, and the first placeholder that has no value. A target with an
-// Iteration (several steps) keeps its placeholders, and gets the list of their values instead.
-func fill(t load.Target, provided func(workflow, name string) (load.Value, bool)) (filled load.Target, missing string) {
+// fillPlaceholders returns the target that workers must get, and the first placeholder that has no value. A target with
+// an Iteration (several steps) keeps its placeholders, and gets the list of their values instead.
+func fillPlaceholders(t load.Target, provided func(workflow, name string) (load.Value, bool)) (filled load.Target, missing string) {
 	f := &filler{secrets: t.Secrets, provided: provided}
 	if t.Iteration == nil {
 		filled = f.request(t)

@@ -55,8 +55,8 @@ type example struct {
 // maxExamples is how many failures of an attempt come with their responses.
 const maxExamples = 2
 
-// explain attaches a response to each of the first failed requests of an attempt.
-func (a *attempt) explain(s *load.Sample) {
+// attachExample attaches a response to each of the first failed requests of an attempt.
+func (a *attempt) attachExample(s *load.Sample) {
 	if s.Outcome != stats.Failed || len(a.examples) == maxExamples {
 		return
 	}
@@ -93,7 +93,7 @@ func (j *job) checkSecrets(r *protocol.JobResult) error {
 // have an example if a load generator has reported any.
 func (j *job) checkExamples(r *protocol.WorkflowResult, countsAll bool) error {
 	var all []example
-	for _, a := range j.of(r.Workflow, "") {
+	for _, a := range j.attemptsOf(r.Workflow, "") {
 		all = append(all, a.examples...)
 	}
 	if countsAll && len(all) > 0 && len(r.Failures) == 0 {
@@ -110,7 +110,7 @@ func (j *job) checkExamples(r *protocol.WorkflowResult, countsAll bool) error {
 			err = cmp.Or(err, equal("the time", f.At.Sub(j.faults.epoch), all[at].ended))
 		}
 		if err != nil {
-			return in("the failure of "+f.URL, err)
+			return wrap("the failure of "+f.URL, err)
 		}
 	}
 	return nil

@@ -17,14 +17,14 @@ import (
 func (j *job) checkRequests() (first error) {
 	for _, a := range j.attempts {
 		w := j.workflow(a.Stream.Workflow)
-		err := cmp.Or(a.limits, equal("its engine", a.engine, w.Engine), j.checkContent(w, a), j.checkPlan(w, a))
+		err := cmp.Or(a.limitsErr, equal("its engine", a.engine, w.Engine), j.checkContent(w, a), j.checkPlan(w, a))
 		if err != nil {
-			first = earliest(first, in(a.Stream.String(), a.beganIn.blame(err)))
+			first = earliest(first, wrap(a.Stream.String(), a.beginEvent.blame(err)))
 		}
 	}
 	for i := range j.spec.Workflows {
 		w := &j.spec.Workflows[i]
-		first = earliest(first, in("workflow "+w.Name, earliest(j.checkNumbers(w), j.checkTimes(w))))
+		first = earliest(first, wrap("workflow "+w.Name, earliest(j.checkNumbers(w), j.checkTimes(w))))
 	}
 	return first
 }
@@ -34,19 +34,19 @@ func (j *job) checkRequests() (first error) {
 func (j *job) checkContent(w *protocol.WorkflowSpec, a *attempt) error {
 	// Known says that the model can predict the content. It cannot if the submitter has moved to another team, which
 	// may add restrictions.
-	got, known := wire.Marshal(&a.Target), !j.submitted.moved
-	if first := j.of(w.Name, "")[0]; first != a {
+	got, known := wire.Marshal(&a.Target), !j.submitted.changedTeam
+	if first := j.attemptsOf(w.Name, "")[0]; first != a {
 		if !bytes.Equal(got, wire.Marshal(&first.Target)) {
 			return fmt.Errorf("it sends %s, and %v sends %s", describe(&a.Target), first.Stream,
 				describe(&first.Target))
 		}
 		return nil
 	}
-	want, missing := fill(w.Target, func(workflow, name string) (load.Value, bool) {
+	want, missing := fillPlaceholders(w.Target, func(workflow, name string) (load.Value, bool) {
 		if j.workflow(workflow) == nil {
 			return load.Value{}, false
 		}
-		if isCounted(name) {
+		if isRequestCount(name) {
 			value, told := j.counted(workflow, name)
 			known = known && told
 			return value, true
@@ -80,11 +80,11 @@ func (j *job) counted(workflow, name string) (v load.Value, told bool) {
 // provided returns the value that a workflow provides under a name. The first datacenter and shard with such a value
 // wins. A fault may have lost that value, so in a run with faults any shard's value that occurs in sent is accepted.
 func (j *job) provided(workflow, name string, sent []byte) (v load.Value, ok bool) {
-	attempts := j.of(workflow, "")
+	attempts := j.attemptsOf(workflow, "")
 	slices.SortFunc(attempts, func(a, b *attempt) int { return a.Stream.Compare(b.Stream) })
 	for _, a := range attempts {
 		for _, p := range a.provided {
-			if p.Name == name && (!ok || !j.faults.isCalm() && bytes.Contains(sent, []byte(p.Value))) {
+			if p.Name == name && (!ok || !j.faults.isFaultFree() && bytes.Contains(sent, []byte(p.Value))) {
 				v, ok = p, true
 			}
 		}
@@ -121,7 +121,7 @@ func (j *job) checkPlan(w *protocol.WorkflowSpec, a *attempt) error {
 	if want := (load.Share{First: uint32(at), Width: 1, Of: uint32(len(datacenters))}); sure && share != want {
 		return equal("the share of its datacenter", share, want)
 	}
-	if end := j.end().value; end != nil {
+	if end := j.finalStatus().value; end != nil {
 		if stated := changesOf(end.Changes, w.Name); !hasPrefix(stated, a.followed) {
 			return fmt.Errorf("it follows the changes %v, and clients are told of %v", a.followed, stated)
 		}
@@ -130,7 +130,7 @@ func (j *job) checkPlan(w *protocol.WorkflowSpec, a *attempt) error {
 		return fmt.Errorf("it leaves out the first %v of its plan", a.From)
 	}
 	return cmp.Or(equal("the sum of the cores of its datacenter's shards", shard.Of, w.Cores),
-		between("the cores of its shard", shard.Width, 1, j.model.shape.Cores))
+		checkRange("the cores of its shard", shard.Width, 1, j.model.shape.Cores))
 }
 
 // datacentersOf returns the datacenters in which a job runs. sure is false if some of them may not have been registered
@@ -140,15 +140,15 @@ func (j *job) datacentersOf() (names []string, sure bool) {
 		return j.spec.Datacenters, true
 	}
 	allowed := j.submitted.rights.Datacenters
-	areKnown := j.afterRestore || j.faults.isCalm() && j.submitted.began > registered
+	areKnown := j.afterRestore || j.faults.isFaultFree() && j.submitted.began > registeredBy
 	return slices.DeleteFunc(j.model.datacenters(), func(name string) bool {
-		return allowed != nil && !j.submitted.moved && !slices.Contains(allowed, name)
-	}), areKnown && !j.submitted.moved
+		return allowed != nil && !j.submitted.changedTeam && !slices.Contains(allowed, name)
+	}), areKnown && !j.submitted.changedTeam
 }
 
-// registered is the time by which all managers have registered in a run without faults, even if they booted before
+// registeredBy is the time by which all managers have registered in a run without faults, even if they booted before
 // their gate.
-const registered = 3 * time.Second
+const registeredBy = 3 * time.Second
 
 // checkNumbers requires that no two arrivals have the same number, whichever changes of the plan their workers knew.
 // Only a successor may repeat some numbers: see Model.MayLoseTime.
@@ -157,7 +157,7 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 		by *attempt
 		arrival
 	}
-	attempts, count := j.of(w.Name, ""), 0
+	attempts, count := j.attemptsOf(w.Name, ""), 0
 	for _, a := range attempts {
 		count += len(a.arrivals)
 	}
@@ -171,7 +171,7 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 			}
 			if later.by != nil &&
 				(later.by.Stream.Attempt == earlier.by.Stream.Attempt || !j.model.MayLoseTime(j.id)) {
-				first = earliest(first, later.by.sentIn(later.arrival).blame(fmt.Errorf(
+				first = earliest(first, later.by.sendEventOf(later.arrival).blame(fmt.Errorf(
 					"%v sends arrival %d, which %v has sent", later.by.Stream, x.number, earlier.by.Stream)))
 			}
 		}
@@ -179,8 +179,8 @@ func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 	return first
 }
 
-// engineStep is how late the scenarios' fake load engine may send an arrival.
-const engineStep = 60 * time.Millisecond
+// maxEngineLag is how late the scenarios' fake load engine may send an arrival.
+const maxEngineLag = 60 * time.Millisecond
 
 // changeNotice is how late the fake load engine may notice the first change of its plan, because it checks for changes
 // only when an arrival is due.
@@ -190,18 +190,18 @@ const changeNotice = 2 * time.Second
 // is sent when the changed plan says: never in a pause, for example. A workflow that ran to its end must have sent all
 // arrivals.
 func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
-	attempts, end := j.of(w.Name, ""), j.end().value
+	attempts, end := j.attemptsOf(w.Name, ""), j.finalStatus().value
 	if !j.faults.losesNothing() && !j.faults.onlyWorkersFail() || len(attempts) == 0 || end == nil {
 		return nil
 	}
 	plan := w.Plan
 	plan.Changes = changesOf(end.Changes, w.Name)
-	origin, _ := span(attempts)
-	sent, total, complete := map[uint64]bool{}, plan.Arrivals(), j.faults.isCalm() && !plan.Closed
+	origin, _ := timeSpanOf(attempts)
+	sent, total, complete := map[uint64]bool{}, plan.Arrivals(), j.faults.isFaultFree() && !plan.Closed
 	for _, a := range attempts {
-		if j.faults.took(origin, a.origin()) > reaction {
-			err := fmt.Errorf("%v is %v behind the others, must be at most %v", a.Stream, a.origin()-origin, reaction)
-			first = earliest(first, a.beganIn.blame(err))
+		if j.faults.netElapsed(origin, a.planStart()) > maxLag {
+			err := fmt.Errorf("%v is %v behind the others, must be at most %v", a.Stream, a.planStart()-origin, maxLag)
+			first = earliest(first, a.beginEvent.blame(err))
 		}
 		complete = complete && a.err == nil && a.ended != never
 		// Ahead counts the arrivals that earlier attempts may have sent beyond the plan.
@@ -210,7 +210,7 @@ func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 		}
 		for _, x := range a.arrivals {
 			if err := j.model.checkTime(a, x, &plan, total); err != nil {
-				first = earliest(first, a.sentIn(x).blame(err))
+				first = earliest(first, a.sendEventOf(x).blame(err))
 				break
 			}
 			sent[x.number-plan.Number(0)] = true
@@ -228,9 +228,9 @@ func (j *job) checkTimes(w *protocol.WorkflowSpec) (first error) {
 // firstAfter returns the first event of the attempts after a time: the sending of an arrival, or an attempt's end.
 func firstAfter(attempts []*attempt, at time.Duration) (first event) {
 	for _, a := range attempts {
-		next := a.endedIn
+		next := a.endEvent
 		if i := slices.IndexFunc(a.arrivals, func(x arrival) bool { return x.at > at }); i >= 0 {
-			next = a.sentIn(a.arrivals[i])
+			next = a.sendEventOf(a.arrivals[i])
 		}
 		if next.At > at && (first.Step == 0 || next.Step < first.Step) {
 			first = next
@@ -245,8 +245,8 @@ func (m *Model) checkTime(a *attempt, x arrival, plan *load.Plan, total uint64) 
 	if n >= total {
 		return fmt.Errorf("%v sends arrival %d, and the plan has %d", a.Stream, n, total)
 	}
-	due := a.origin() + plan.At(n)
-	if x.at < due || m.faults.took(due, x.at) > engineStep && !isAfterChange(plan, plan.At(n)) {
+	due := a.planStart() + plan.At(n)
+	if x.at < due || m.faults.netElapsed(due, x.at) > maxEngineLag && !isAfterChange(plan, plan.At(n)) {
 		return fmt.Errorf("%v sends arrival %d at +%v, must at +%v", a.Stream, n, x.at, due)
 	}
 	return nil

@@ -20,7 +20,7 @@ import (
 func (j *job) checkResults() (first error) {
 	for _, r := range j.results() {
 		if err := j.checkResult(r.value); err != nil {
-			first = earliest(first, in(fmt.Sprintf("result %d", r.value.Revision), r.in.blame(err)))
+			first = earliest(first, wrap(fmt.Sprintf("result %d", r.value.Revision), r.arrivedIn.blame(err)))
 		}
 	}
 	for _, f := range j.followers {
@@ -28,10 +28,10 @@ func (j *job) checkResults() (first error) {
 			r := &f.workflows[i].value
 			if err := cmp.Or(j.checkWorkflow(r), j.checkElapsed(*f.workflows[i])); err != nil {
 				where := fmt.Sprintf("result %d of workflow %s", r.Revision, r.Workflow)
-				first = earliest(first, in(where, f.workflows[i].in.blame(err)))
+				first = earliest(first, wrap(where, f.workflows[i].arrivedIn.blame(err)))
 			}
 		}
-		first = earliest(first, in("the session of "+f.by.name, earliest(checkSession(f), j.checkWindows(f))))
+		first = earliest(first, wrap("the session of "+f.by.name, earliest(checkSession(f), j.checkWindows(f))))
 	}
 	return first
 }
@@ -39,9 +39,9 @@ func (j *job) checkResults() (first error) {
 func (j *job) checkResult(r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
-		explained(r.Causes, r.Books.Sum.Applied), j.checkBooks(r), j.checkState(r), j.checkMessage(r),
+		checkHasCauses(r.Causes, r.Books.Sum.Applied), j.checkBooks(r), j.checkState(r), j.checkMessage(r),
 		j.checkSecrets(r), j.checkMeasured(r))
-	if end := j.end().value; end != nil {
+	if end := j.finalStatus().value; end != nil {
 		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
 			equal("its duration", r.Elapsed, end.Elapsed),
 			equal("its extension", r.Extended, end.Deadline-j.deadline()))
@@ -55,21 +55,21 @@ func (j *job) checkResult(r *protocol.JobResult) error {
 		err := cmp.Or(equal("its name", w.Workflow, j.spec.Workflows[i].Name), j.checkWorkflow(w),
 			j.checkWhole(r, w), checkLostAll(r, w))
 		if err != nil {
-			return in("workflow "+w.Workflow, err)
+			return wrap("workflow "+w.Workflow, err)
 		}
 		totals, _ = totals.Add(w.Totals)
 		requests, _ = requests.Add(w.InRequests().Counts)
 	}
 	err = cmp.Or(equal("the sum of its workflows", totals, r.Books.Sum.Applied),
-		equal("the sum of its workflows' requests", seen(requests), seen(r.InRequests().Counts)))
+		equal("the sum of its workflows' requests", countsAtEnd(requests), countsAtEnd(r.InRequests().Counts)))
 	if !j.isObserved() || err != nil {
 		return err
 	}
 	received := sum(j.attempts)
 	if j.undisturbed || j.faults.losesNothing() && r.Books.Sum.Open == 0 {
-		err = equal("what it counts", seen(totals), seen(received.Counts))
+		err = equal("what it counts", countsAtEnd(totals), countsAtEnd(received.Counts))
 	}
-	if seen(totals) != seen(received.Counts) {
+	if countsAtEnd(totals) != countsAtEnd(received.Counts) {
 		return err // some requests were lost, or are in no revision yet
 	}
 	return cmp.Or(sameCauses(r.Causes, received.Causes), samePhases(r.Measures.Phases, received.Measures.Phases),
@@ -101,23 +101,23 @@ func (j *job) checkBooks(r *protocol.JobResult) error {
 		planned += l.Planned
 		accounted := l.Applied.Planned() + l.Refused.Planned() + l.WorkerLost + l.NotRun + l.Unknown + l.Missing
 		if err := equal("what is accounted for", accounted, l.Planned+l.Excess); err != nil {
-			return in(fmt.Sprintf("shard %d of %s in %s", l.Shard, l.Workflow, l.Datacenter), err)
+			return wrap(fmt.Sprintf("shard %d of %s in %s", l.Shard, l.Workflow, l.Datacenter), err)
 		}
-		ran := slices.ContainsFunc(j.of(l.Workflow, l.Datacenter), func(a *attempt) bool {
+		ran := slices.ContainsFunc(j.attemptsOf(l.Workflow, l.Datacenter), func(a *attempt) bool {
 			return a.Stream.Shard == l.Shard
 		})
 		if len(j.changes) == 0 && (l.Excess > 0 && j.isObserved() || l.NotRun > 0 && ran) {
 			return fmt.Errorf("shard %d of %s in %s has %d arrivals in excess, and %d that were not run",
 				l.Shard, l.Workflow, l.Datacenter, l.Excess, l.NotRun)
 		}
-		if j.faults.isCalm() && !ran && l.Missing > 0 && l.Open == 0 {
+		if j.faults.isFaultFree() && !ran && l.Missing > 0 && l.Open == 0 {
 			return fmt.Errorf("%d arrivals of %s are missing in %s, where it never ran", l.Missing, l.Workflow,
 				l.Datacenter)
 		}
 	}
 	err := cmp.Or(equal("what its shards plan", planned, total.Planned),
 		equal("what it plans", r.Planned, total.Planned))
-	end := j.end().value
+	end := j.finalStatus().value
 	if err != nil || end == nil && len(j.changes) > 0 {
 		return err
 	}
@@ -129,12 +129,12 @@ func (j *job) checkBooks(r *protocol.JobResult) error {
 	switch {
 	case want == 0:
 		return nil // the number of arrivals depends on the target's speed
-	case len(changes) == 0 || j.faults.isCalm() && total.Open == 0:
+	case len(changes) == 0 || j.faults.isFaultFree() && total.Open == 0:
 		return equal("what it plans", r.Planned, want)
 	case r.State == protocol.JobCompleted && j.changesArrive:
 		err = equal("what is missing or was not run", total.Missing+total.NotRun, 0)
 	}
-	return cmp.Or(err, between("what it plans", r.Planned, want, math.MaxUint64)) // a worker may have missed a pause
+	return cmp.Or(err, checkRange("what it plans", r.Planned, want, math.MaxUint64)) // a worker may have missed a pause
 }
 
 // planned returns how many arrivals a job has with some changes, and how many requests if all succeed. Each is 0 if
@@ -171,7 +171,7 @@ func (j *job) checkState(r *protocol.JobResult) error {
 		return equal("its state", r.State, protocol.JobCompleted)
 	case ends[protocol.EndCompleted]+ends[protocol.EndStopped] > 0:
 		want[0] = protocol.JobPartial
-	case ends[protocol.EndFailed] == 0 && j.faults.isCalm():
+	case ends[protocol.EndFailed] == 0 && j.faults.isFaultFree():
 		want[0] = protocol.JobTimeout
 	case ends[protocol.EndFailed] == 0:
 		want = append(want, protocol.JobTimeout)
@@ -202,24 +202,24 @@ func (j *job) checkWorkflow(r *protocol.WorkflowResult) error {
 		if d.Datacenter == topo.Rogue { // a Byzantine manager, whose load the model does not see
 			continue
 		}
-		received := sum(j.of(r.Workflow, d.Datacenter))
+		received := sum(j.attemptsOf(r.Workflow, d.Datacenter))
 		requests, _ := r.RequestsIn(d.Datacenter)
-		err := cmp.Or(atMost("it", d.Totals, received.Counts), explained(r.CausesIn(d.Datacenter), d.Totals))
-		if err == nil && hasAll(d.Totals, j.of(r.Workflow, d.Datacenter)) {
+		err := cmp.Or(atMost("it", d.Totals, received.Counts), checkHasCauses(r.CausesIn(d.Datacenter), d.Totals))
+		if err == nil && hasAllArrivals(d.Totals, j.attemptsOf(r.Workflow, d.Datacenter)) {
 			err = cmp.Or(sameCauses(r.CausesIn(d.Datacenter), received.Causes),
-				equal("what it counts in requests", seen(requests), seen(received.InRequests().Counts)))
+				equal("what it counts in requests", countsAtEnd(requests), countsAtEnd(received.InRequests().Counts)))
 		}
 		if err != nil {
-			return in(d.Datacenter, err)
+			return wrap(d.Datacenter, err)
 		}
 	}
 	err := cmp.Or(equal("its job", r.Job, j.id), sameList("the list of missing datacenters", r.Missing, missing),
-		equal("the sum of its datacenters", totals, r.Totals), explained(r.Causes, r.Totals))
+		equal("the sum of its datacenters", totals, r.Totals), checkHasCauses(r.Causes, r.Totals))
 	if want, sure := j.datacentersOf(); sure {
 		err = cmp.Or(err, sameList("the list of datacenters", names, want))
 	}
-	received := sum(j.of(r.Workflow, ""))
-	countsAll := j.isObserved() && hasAll(r.Totals, j.of(r.Workflow, ""))
+	received := sum(j.attemptsOf(r.Workflow, ""))
+	countsAll := j.isObserved() && hasAllArrivals(r.Totals, j.attemptsOf(r.Workflow, ""))
 	if err = cmp.Or(err, j.checkExamples(r, countsAll)); err != nil || !countsAll {
 		return err
 	}
@@ -239,9 +239,9 @@ func (j *job) checkWhole(job *protocol.JobResult, r *protocol.WorkflowResult) er
 		if !d.Whole || lost || d.Datacenter == topo.Rogue {
 			continue
 		}
-		attempts := j.of(r.Workflow, d.Datacenter)
-		if err := equal("what it counts", seen(d.Totals), seen(sum(attempts).Counts)); err != nil {
-			return in(d.Datacenter+", which is whole", err)
+		attempts := j.attemptsOf(r.Workflow, d.Datacenter)
+		if err := equal("what it counts", countsAtEnd(d.Totals), countsAtEnd(sum(attempts).Counts)); err != nil {
+			return wrap(d.Datacenter+", which is whole", err)
 		}
 		if !slices.ContainsFunc(attempts, func(a *attempt) bool { return a.err != nil }) &&
 			d.State == protocol.EndFailed {
@@ -275,7 +275,7 @@ func checkSession(f *follower) error {
 // checkWindows requires that a request is counted in the window of the time in which it ended. reaction is the longest
 // time that a cluster without faults takes to pass something on.
 func (j *job) checkWindows(f *follower) error {
-	if !j.faults.isCalm() {
+	if !j.faults.isFaultFree() {
 		return nil
 	}
 	config := cmp.Or(j.spec.Windows, j.gate.Windows)
@@ -283,10 +283,10 @@ func (j *job) checkWindows(f *follower) error {
 		for _, w := range push.value {
 			from := config.Start(w.K).Sub(j.faults.epoch)
 			for _, p := range w.Parts {
-				origin, ended := span(j.of(p.Workflow, p.Datacenter))
+				origin, ended := timeSpanOf(j.attemptsOf(p.Workflow, p.Datacenter))
 				if p.Tally.Counts.Sent() > 0 &&
-					(from+config.Size < origin || j.faults.took(min(ended, from), from) > reaction) {
-					return push.in.blame(fmt.Errorf(
+					(from+config.Size < origin || j.faults.netElapsed(min(ended, from), from) > maxLag) {
+					return push.arrivedIn.blame(fmt.Errorf(
 						"the window at +%v has requests of %s in %s, which ran from +%v to +%v",
 						from, p.Workflow, p.Datacenter, origin, ended))
 				}
@@ -323,11 +323,11 @@ func (m *Model) CheckSoFar(session *client.Session) {
 			err = cmp.Or(err, equal("the sum of its workflows", totals, windowed))
 		}
 	}
-	m.locked(func() { m.broken = cmp.Or(m.broken, in("the result so far of job "+session.Job(), err)) })
+	m.locked(func() { m.violation = cmp.Or(m.violation, wrap("the result so far of job "+session.Job(), err)) })
 }
 
-// explained returns an error if a request in counts has no cause.
-func explained(causes stats.Causes, counts stats.Counts) error {
+// checkHasCauses returns an error if a request in counts has no cause.
+func checkHasCauses(causes stats.Causes, counts stats.Counts) error {
 	if n := causes.Missing(counts); n > 0 {
 		return fmt.Errorf("it counts (%v), but %d of these requests have no cause in %v", counts, n, causes)
 	}

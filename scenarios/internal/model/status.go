@@ -22,21 +22,21 @@ func (j *job) checkStatuses() (first error) {
 		if err != nil {
 			// The function in prefixes an error with its place, and s.in.blame attributes it to the event that brought
 			// s.
-			first = earliest(first, in(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.in.blame(err)))
+			first = earliest(first, wrap(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.arrivedIn.blame(err)))
 		}
 	}
 	for _, f := range j.followers {
 		for i := 1; i < len(f.statuses); i++ {
 			earlier, s := &f.statuses[i-1].value, f.statuses[i]
 			if err := cmp.Or(checkProgress(earlier, &s.value), j.checkFresh(f, earlier, s.at)); err != nil {
-				first = earliest(first, in(fmt.Sprintf("its status at +%v", s.at), s.in.blame(err)))
+				first = earliest(first, wrap(fmt.Sprintf("its status at +%v", s.at), s.arrivedIn.blame(err)))
 			}
 		}
 	}
 	for _, q := range j.queries {
 		if q.err == nil {
-			if err := q.endedIn.blame(j.checkQuery(q)); err != nil {
-				first = earliest(first, in(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err))
+			if err := q.endEvent.blame(j.checkQuery(q)); err != nil {
+				first = earliest(first, wrap(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err))
 			}
 		}
 	}
@@ -112,11 +112,11 @@ func (j *job) checkClock(s *protocol.JobStatus, at time.Duration) error {
 	if !j.faults.hasSteadyClock() {
 		return nil
 	}
-	err := cmp.Or(between("its age", s.Elapsed, 0, longest(at-j.submitted.began)),
-		between("its wait", s.Waited, 0, s.Elapsed))
+	err := cmp.Or(checkRange("its age", s.Elapsed, 0, maxWithDrift(at-j.submitted.began)),
+		checkRange("its wait", s.Waited, 0, s.Elapsed))
 	if n := slices.Index(j.deadlines(), s.Deadline); n > 0 {
 		near := j.deadlines()[n-1] - 2*j.gate.Heartbeat
-		err = cmp.Or(err, between("the time of its load, with this deadline,", s.Elapsed-s.Waited, near, never))
+		err = cmp.Or(err, checkRange("the time of its load, with this deadline,", s.Elapsed-s.Waited, near, never))
 	}
 	return err
 }
@@ -124,16 +124,16 @@ func (j *job) checkClock(s *protocol.JobStatus, at time.Duration) error {
 // checkCounts requires that a status counts only requests that the target of the load has received, and that it has a
 // cause for each of them.
 func (j *job) checkCounts(s *protocol.JobStatus, received *stats.Tally) error {
-	err := explained(s.Causes, s.Totals)
+	err := checkHasCauses(s.Causes, s.Totals)
 	if j.isObserved() {
 		err = cmp.Or(err, atMost("it", s.Totals, received.Counts))
 	}
-	if requests, _, _ := s.InRequests(); j.isObserved() && hasAll(s.Totals, j.attempts) {
+	if requests, _, _ := s.InRequests(); j.isObserved() && hasAllArrivals(s.Totals, j.attempts) {
 		var want stats.Counts
 		for _, w := range j.spec.Workflows {
-			want, _ = want.Add(sum(j.of(w.Name, "")).InRequests().Counts)
+			want, _ = want.Add(sum(j.attemptsOf(w.Name, "")).InRequests().Counts)
 		}
-		err = cmp.Or(err, equal("what it counts in requests", seen(requests), seen(want)))
+		err = cmp.Or(err, equal("what it counts in requests", countsAtEnd(requests), countsAtEnd(want)))
 	}
 	return err
 }
@@ -149,7 +149,7 @@ func checkProgress(earlier, s *protocol.JobStatus) error {
 	if !hasPrefix(s.Changes, earlier.Changes) {
 		return fmt.Errorf("it has the changes %v, and had %v", s.Changes, earlier.Changes)
 	}
-	if !hasPrefix(s.Degraded, listed(earlier.Degraded)) {
+	if !hasPrefix(s.Degraded, comparedLines(earlier.Degraded)) {
 		return fmt.Errorf("it has lost %q, and had lost %q", s.Degraded, earlier.Degraded)
 	}
 	if earlier.State.Terminal() {
@@ -157,14 +157,14 @@ func checkProgress(earlier, s *protocol.JobStatus) error {
 			equal("its duration", s.Elapsed, earlier.Elapsed),
 			equal("its wait", s.Waited, earlier.Waited))
 	}
-	return cmp.Or(between("its age", s.Elapsed, earlier.Elapsed, never),
-		between("its version", s.Version, earlier.Version, math.MaxUint64),
-		between("its deadline", s.Deadline, earlier.Deadline, never))
+	return cmp.Or(checkRange("its age", s.Elapsed, earlier.Elapsed, never),
+		checkRange("its version", s.Version, earlier.Version, math.MaxUint64),
+		checkRange("its deadline", s.Deadline, earlier.Deadline, never))
 }
 
-// listed returns the first 90 lines of a status's list of what the job has lost. The later lines are not compared,
-// because the last line of a long list only counts the omitted lines.
-func listed(degraded []string) []string { return degraded[:min(len(degraded), 90)] }
+// comparedLines returns the first 90 lines of a status's list of what the job has lost. The later lines are not
+// compared, because the last line of a long list only counts the omitted lines.
+func comparedLines(degraded []string) []string { return degraded[:min(len(degraded), 90)] }
 
 // checkQuery requires that the response to a status request shows the job as of the request, or later.
 func (j *job) checkQuery(q *query) error {
@@ -182,12 +182,12 @@ func (j *job) checkQuery(q *query) error {
 	if !j.faults.hasSteadyClock() || s.State.Terminal() {
 		return nil
 	}
-	err := between("its age", s.Elapsed, shortest(q.began-j.submitted.ended), never)
+	err := checkRange("its age", s.Elapsed, minWithDrift(q.began-j.submitted.ended), never)
 	if !j.faults.losesNothing() || err != nil {
 		return err
 	}
-	if j.faults.isCalm() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
-		err = between("its place", int(s.Place), 1, math.MaxInt)
+	if j.faults.isFaultFree() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
+		err = checkRange("its place", int(s.Place), 1, math.MaxInt)
 	}
 	if j.faults.isUndisturbed(&q.call) {
 		err = cmp.Or(err, equal("its level", s.Level, backpressure.None))
@@ -210,10 +210,10 @@ func (j *job) checkCounted(s *protocol.JobStatus, at time.Duration) error {
 	ended := 0
 	for _, a := range j.attempts {
 		// reaction is the longest time that a healthy cluster takes to pass something on through all roles.
-		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, j.gate.Windows).Size + reaction
+		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, j.gate.Windows).Size + maxLag
 		ended += sort.Search(len(a.arrivals), func(i int) bool {
-			return a.arrivals[i].at >= at || j.faults.took(a.arrivals[i].at, at) <= lag
+			return a.arrivals[i].at >= at || j.faults.netElapsed(a.arrivals[i].at, at) <= lag
 		})
 	}
-	return between("the number of arrivals that it counts", s.Totals.Planned(), uint64(ended), math.MaxUint64)
+	return checkRange("the number of arrivals that it counts", s.Totals.Planned(), uint64(ended), math.MaxUint64)
 }

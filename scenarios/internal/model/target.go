@@ -20,20 +20,20 @@ import (
 // attempt is what the target, the simulated service under load, has received from one run of a load engine.
 type attempt struct {
 	load.Assignment
-	node, worker, engine     string
-	reliable                 bool          // the engine sends what is due, unless it returns an error
-	hasSteps                 bool          // the engine records the steps of iterations itself
-	began, ended             time.Duration // in virtual time; ended is never until the engine returns
-	beganIn, endedIn, lastIn event         // where it began, ended, and last released an arrival
-	err                      error
-	arrivals                 []arrival     // of an open plan
-	last                     time.Duration // when it last released an arrival
-	followed                 []load.Change // the changes of the plan that the engine has seen
-	examples                 []example     // the failed requests that are reported with their responses
-	provided                 []load.Value  // the values that it has taken from responses for later workflows
-	tally                    stats.Tally
-	plain                    plainSum // counts like tally, but without package stats
-	limits                   error    // set if the engine was not given its worker's limits
+	node, worker, engine                string
+	reliable                            bool          // the engine sends what is due, unless it returns an error
+	hasSteps                            bool          // the engine records the steps of iterations itself
+	began, ended                        time.Duration // in virtual time; ended is never until the engine returns
+	beginEvent, endEvent, lastSendEvent event         // where it began, ended, and last released an arrival
+	err                                 error
+	arrivals                            []arrival     // of an open plan
+	last                                time.Duration // when it last released an arrival
+	followed                            []load.Change // the changes of the plan that the engine has seen
+	examples                            []example     // the failed requests that are reported with their responses
+	provided                            []load.Value  // the values that it has taken from responses for later workflows
+	tally                               stats.Tally
+	plain                               plainSum // counts like tally, but without package stats
+	limitsErr                           error    // set if the engine was not given its worker's limits
 }
 
 // arrival is a request, or an iteration. Its number determines its row of data and its generated values.
@@ -43,11 +43,13 @@ type arrival struct {
 	step   uint64 // the step of the simulation in which it was sent
 }
 
-// sentIn returns the event in which an attempt has sent an arrival.
-func (a *attempt) sentIn(x arrival) event { return event{trace.Stamp{Step: x.step, At: x.at}, a.node} }
+// sendEventOf returns the event in which an attempt has sent an arrival.
+func (a *attempt) sendEventOf(x arrival) event {
+	return event{trace.Stamp{Step: x.step, At: x.at}, a.node}
+}
 
-// origin returns when the attempt's plan began.
-func (a *attempt) origin() time.Duration { return a.began - a.From }
+// planStart returns when the attempt's plan began.
+func (a *attempt) planStart() time.Duration { return a.began - a.From }
 
 // Engine describes an engine of a worker to the model.
 type Engine struct {
@@ -58,10 +60,10 @@ type Engine struct {
 	Reliable bool // it never hangs, and ends early only with an error
 }
 
-// Observed wraps an engine, and records its requests in the model. A load.Scripted ignores the steps of iterations,
+// WrapEngine wraps an engine, and records its requests in the model. A load.Scripted ignores the steps of iterations,
 // so the wrapper counts them: each step gets the latency of its iteration, and an iteration ends at its first failed
 // step.
-func (m *Model) Observed(e Engine) load.Engine { return &observed{m, e} }
+func (m *Model) WrapEngine(e Engine) load.Engine { return &observed{m, e} }
 
 type observed struct {
 	model *Model
@@ -73,15 +75,15 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	m, e := o.model, &o.of
 	a := &attempt{
 		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
-		ended: never, beganIn: m.here(e.Node), lastIn: m.here(e.Node),
+		ended: never, beginEvent: m.eventNow(e.Node), lastSendEvent: m.eventNow(e.Node),
 	}
 	if m.faults.world != nil { // over TCP the model has no clock: all its times are 0
 		a.began = m.faults.now() - env.Now().Sub(given.Start)
 	}
 	// equal returns an error, which names the setting, if the two values differ.
-	a.last, a.limits = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
+	a.last, a.limitsErr = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
 	if given.Drain != 0 || !m.faults.tookRareBranch("worker/no-drain") {
-		a.limits = cmp.Or(a.limits, equal("the time to drain", given.Drain, e.Config.Drain))
+		a.limitsErr = cmp.Or(a.limitsErr, equal("the time to drain", given.Drain, e.Config.Drain))
 	}
 	m.locked(func() {
 		j := m.job(given.Stream.Job)
@@ -102,7 +104,7 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 		return fmt.Errorf("a recorder of type %T does not count requests", to)
 	}
 	err := e.Engine.Run(ctx, env, given, &recorder{requests, m, a})
-	m.locked(func() { a.ended, a.endedIn, a.err = m.faults.now(), m.here(a.node), err })
+	m.locked(func() { a.ended, a.endEvent, a.err = m.faults.now(), m.eventNow(a.node), err })
 	if secrets := secretsOf(&a.Target); secrets != "" && errors.Is(err, load.ErrBroken) {
 		return fmt.Errorf("%w: %s", err, secrets)
 	}
@@ -118,7 +120,7 @@ func (f *faults) tookRareBranch(point string) bool {
 func (m *Model) Taken(s stats.Stream, number uint64) {
 	m.locked(func() {
 		if a := m.running[s]; a != nil {
-			a.arrivals = append(a.arrivals, arrival{number, m.faults.now(), m.here(a.node).Step})
+			a.arrivals = append(a.arrivals, arrival{number, m.faults.now(), m.eventNow(a.node).Step})
 		}
 	})
 }
@@ -170,7 +172,9 @@ func (r *recorder) Step(name string, s load.Sample) {
 
 // Released implements load.Recorder.
 func (r *recorder) Released(n int) {
-	r.model.locked(func() { r.attempt.last, r.attempt.lastIn = r.model.faults.now(), r.model.here(r.attempt.node) })
+	r.model.locked(func() {
+		r.attempt.last, r.attempt.lastSendEvent = r.model.faults.now(), r.model.eventNow(r.attempt.node)
+	})
 	r.RequestRecorder.Released(n)
 }
 
@@ -196,7 +200,7 @@ func (r *recorder) Done(s load.Sample) {
 	r.model.locked(func() {
 		r.attempt.tally.Sent(s.Measured())
 		r.attempt.plain.add(&s)
-		r.attempt.explain(&s)
+		r.attempt.attachExample(&s)
 	})
 	for i := range steps {
 		r.Step(steps[i].Name, s)
@@ -205,8 +209,8 @@ func (r *recorder) Done(s load.Sample) {
 	r.RequestRecorder.Done(s)
 }
 
-// of returns the attempts of a workflow in a datacenter. An empty name stands for all.
-func (j *job) of(workflow, datacenter string) (attempts []*attempt) {
+// attemptsOf returns the attempts of a workflow in a datacenter. An empty name stands for all.
+func (j *job) attemptsOf(workflow, datacenter string) (attempts []*attempt) {
 	for _, a := range j.attempts {
 		if cmp.Or(workflow, a.Stream.Workflow) == a.Stream.Workflow &&
 			cmp.Or(datacenter, a.Stream.Datacenter) == a.Stream.Datacenter {
@@ -225,24 +229,24 @@ func sum(attempts []*attempt) *stats.Tally {
 	return all
 }
 
-// span returns when the plan of some attempts began, and when the last one ended: never and 0 if there are none.
-func span(attempts []*attempt) (origin, ended time.Duration) {
+// timeSpanOf returns when the plan of some attempts began, and when the last one ended: never and 0 if there are none.
+func timeSpanOf(attempts []*attempt) (origin, ended time.Duration) {
 	origin = never
 	for _, a := range attempts {
-		origin, ended = min(origin, a.origin()), max(ended, a.ended)
+		origin, ended = min(origin, a.planStart()), max(ended, a.ended)
 	}
 	return origin, ended
 }
 
-// seen returns the part of counts that an engine records when a request ends.
-func seen(c stats.Counts) stats.Counts {
+// countsAtEnd returns the part of counts that an engine records when a request ends.
+func countsAtEnd(c stats.Counts) stats.Counts {
 	c.NotSent, c.Started = [stats.Reasons]uint64{stats.NotStarted: c.NotSent[stats.NotStarted]}, 0
 	return c
 }
 
-// hasAll reports whether counts include all arrivals of some attempts, and so all their requests. If a worker has died
-// in the middle of an iteration, it has sent requests that no counted arrival covers.
-func hasAll(counts stats.Counts, attempts []*attempt) bool {
+// hasAllArrivals reports whether counts include all arrivals of some attempts, and so all their requests. If a worker
+// has died in the middle of an iteration, it has sent requests that no counted arrival covers.
+func hasAllArrivals(counts stats.Counts, attempts []*attempt) bool {
 	var all stats.Counts
 	for _, a := range attempts {
 		if a.hasSteps && a.ended == never {
@@ -250,12 +254,12 @@ func hasAll(counts stats.Counts, attempts []*attempt) bool {
 		}
 		all, _ = all.Add(a.tally.Counts)
 	}
-	return seen(counts) == seen(all)
+	return countsAtEnd(counts) == countsAtEnd(all)
 }
 
 // atMost returns an error if something is counted that the target has not received.
 func atMost(what string, got, received stats.Counts) error {
-	if _, ok := seen(received).Sub(seen(got)); !ok {
+	if _, ok := countsAtEnd(received).Sub(countsAtEnd(got)); !ok {
 		return fmt.Errorf("%s counts (%v), and the target has seen (%v)", what, got, received)
 	}
 	return nil

@@ -110,7 +110,7 @@ func search(request demo.SearchRequest) error {
 		return err
 	}
 	report.Replay = request.Replay
-	err = outfile.Fill(request.Page, func(w io.Writer) error { return timeline.WritePage(w, report, file) })
+	err = outfile.WriteWith(request.Page, func(w io.Writer) error { return timeline.WritePage(w, report, file) })
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 //
 // A history of any length is judged if it has only Get and Put, and the values of each key differ.
 func KeyValue[V comparable]() porcupine.Model {
-	m := object(None[V](), func(value Maybe[V], input, output any) (Maybe[V], bool) {
+	m := newModel(None[V](), func(value Maybe[V], input, output any) (Maybe[V], bool) {
 		switch in := input.(type) {
 		case Get:
 			return value, matches(output, value)

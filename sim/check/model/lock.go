@@ -19,7 +19,7 @@ import (
 // If the leases of a system expire, add an Expire at that moment, as an operation that is called and returns
 // there. Use is not needed if the lock protects nothing.
 func Lock() porcupine.Model {
-	return object(lockState{}, func(l lockState, input, output any) (lockState, bool) {
+	return newModel(lockState{}, func(l lockState, input, output any) (lockState, bool) {
 		switch in := input.(type) {
 		case Acquire:
 			return l.acquire(in.Owner, output)
@@ -54,8 +54,8 @@ func (l lockState) acquire(owner string, output any) (lockState, bool) {
 	case output == any(Held{}):
 		return l, l.held
 	case l.held && !isOwner:
-		return l, lost(output)
-	case lost(output):
+		return l, isLost(output)
+	case isLost(output):
 		if !isOwner {
 			l = lockState{held: true, owner: owner, token: l.token + 1, unseen: true, highestUsed: l.highestUsed}
 		}

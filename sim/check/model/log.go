@@ -21,7 +21,7 @@ func Log[V comparable]() porcupine.Model {
 				return matches(output, last.length()), last.append(in.Value)
 			case ReadFrom:
 				values, answered := output.([]V)
-				return lost(output) || answered && last.reads(in, values), last
+				return isLost(output) || answered && last.reads(in, values), last
 			}
 			return false, last
 		},
@@ -87,11 +87,11 @@ func (r *record[V]) reads(in ReadFrom, values []V) bool {
 }
 
 func equalLogs[V comparable](r, s *record[V]) bool {
-	return r.length() == s.length() && endAlike(r, s, r.length())
+	return r.length() == s.length() && haveSameSuffix(r, s, r.length())
 }
 
-// endAlike reports whether two logs have the same last n values.
-func endAlike[V comparable](r, s *record[V], n int) bool {
+// haveSameSuffix reports whether two logs have the same last n values.
+func haveSameSuffix[V comparable](r, s *record[V], n int) bool {
 	for ; n > 0 && r != s; r, s, n = r.before, s.before, n-1 {
 		if r.value != s.value {
 			return false

@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// object returns the model of an object with an initial state. step reports whether an output is legal for an
+// newModel returns the model of an object with an initial state. step reports whether an output is legal for an
 // input, and returns the next state.
-func object[S comparable](initial S, step func(state S, input, output any) (S, bool)) porcupine.Model {
+func newModel[S comparable](initial S, step func(state S, input, output any) (S, bool)) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return initial },
 		Step: func(state, input, output any) (bool, any) {
@@ -23,12 +23,12 @@ func object[S comparable](initial S, step func(state S, input, output any) (S, b
 }
 
 // matches reports whether an output is right, or was lost.
-func matches[T comparable](output any, right T) bool { return lost(output) || output == any(right) }
+func matches[T comparable](output any, right T) bool { return isLost(output) || output == any(right) }
 
 // noOutput reports whether the operation returned no output, or its response was lost.
-func noOutput(output any) bool { return output == nil || lost(output) }
+func noOutput(output any) bool { return output == nil || isLost(output) }
 
-func lost(output any) bool {
+func isLost(output any) bool {
 	_, is := output.(check.NoAnswer)
 	return is
 }
@@ -55,7 +55,7 @@ func writes(seenAs, output any) linear.Access {
 
 // reads describes a read for asRegister.
 func reads(output any) linear.Access {
-	if lost(output) {
+	if isLost(output) {
 		return linear.Access{Kind: linear.LostRead}
 	}
 	return linear.Access{Kind: linear.Read, Value: output}
@@ -66,7 +66,7 @@ func describe(input, output any) string {
 	switch {
 	case output == nil:
 		return fmt.Sprint(input)
-	case lost(output):
+	case isLost(output):
 		return fmt.Sprintf("%v, no response", input)
 	}
 	return fmt.Sprintf("%v: %v", input, output)

@@ -52,7 +52,7 @@ func Queue[V comparable]() porcupine.Model {
 		},
 		Equal: func(a, b any) bool {
 			p, q := a.(queue[V]), b.(queue[V])
-			return p.length == q.length && endAlike(p.log, q.log, q.length)
+			return p.length == q.length && haveSameSuffix(p.log, q.log, q.length)
 		},
 		DescribeOperation: describe,
 	})

@@ -17,7 +17,7 @@ import (
 // A history of any length is judged if it has no CompareAndSet, and all written values differ from each other and
 // from initial.
 func Register[V comparable](initial V) porcupine.Model {
-	m := object(initial, func(value V, input, output any) (V, bool) {
+	m := newModel(initial, func(value V, input, output any) (V, bool) {
 		switch in := input.(type) {
 		case Read:
 			return value, matches(output, value)

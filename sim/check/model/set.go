@@ -14,7 +14,7 @@ import (
 //
 // In a system that does not report that, Add and Remove may return nil.
 func Set[V comparable]() porcupine.Model {
-	m := object(false, func(present bool, input, output any) (bool, bool) {
+	m := newModel(false, func(present bool, input, output any) (bool, bool) {
 		switch input.(type) {
 		case Add[V]:
 			return true, noOutput(output) || matches(output, !present)

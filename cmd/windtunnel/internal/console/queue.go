@@ -5,17 +5,17 @@ import (
 )
 
 // QueueOutput makes Out and Err non-blocking, because a command that controls load must never wait for its output. They
-// drop text that a blocked output cannot take. Writes to c.Data are never dropped. It also calls StopWithReader, so
+// drop text that a blocked output cannot take. Writes to c.Data are never dropped. It also calls StopOnBrokenPipe, so
 // that a closed output counts as an interrupt.
 func (c *Console) QueueOutput() {
-	c.StopWithReader()
+	c.StopOnBrokenPipe()
 	c.queue = &logqueue.Queue{}
 	// logqueue.Mark returns the notice that is printed in place of dropped text.
 	c.Out, c.Err = c.queue.Writer(c.Out, logqueue.Mark), c.queue.Writer(c.Err, logqueue.Mark)
 }
 
-// KeepOutput stops Out and Err from dropping text. Call it before a result is printed.
-func (c *Console) KeepOutput() {
+// StopDropping stops Out and Err from dropping text. Call it before a result is printed.
+func (c *Console) StopDropping() {
 	if c.queue != nil {
 		c.queue.KeepAll()
 	}

@@ -14,7 +14,7 @@ func TestQueuedOutputWaitsForNoReaderAndKeepsItsOrder(t *testing.T) {
 	c.QueueOutput()
 	c.Printf("progress\n")
 	c.Problem(errors.New("a problem"))
-	c.KeepOutput()
+	c.StopDropping()
 	go func() {
 		c.Flush()
 		pipe.Close()

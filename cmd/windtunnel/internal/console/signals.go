@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 )
 
-// sameInterrupt is how long after the first signal further signals count as the same interrupt. timeout(1) signals the
-// process and then its group, as does a terminal that closes: that is not a second interrupt by the user.
-const sameInterrupt = 500 * time.Millisecond
+// interruptWindow is how long after the first signal further signals count as the same interrupt. timeout(1) signals
+// the process and then its group, as does a terminal that closes: that is not a second interrupt by the user.
+const interruptWindow = 500 * time.Millisecond
 
 // interrupts returns contexts that are canceled by the first interrupt and by the second one: SIGINT, SIGTERM or
 // SIGHUP. A process that was started by nohup keeps ignoring SIGHUP.
@@ -39,14 +39,14 @@ func interrupts() (first context.Context, interrupt func(), second context.Conte
 // for instance.
 const maxForced = 10 * time.Second
 
-// countInterrupts calls first at the first signal, and second at the next signal that comes at least sameInterrupt
+// countInterrupts calls first at the first signal, and second at the next signal that comes at least interruptWindow
 // later.
 func countInterrupts(signals <-chan os.Signal, first, second func()) {
 	<-signals
 	at := time.Now()
 	first()
 	for range signals {
-		if time.Since(at) >= sameInterrupt {
+		if time.Since(at) >= interruptWindow {
 			second()
 			return
 		}
@@ -59,9 +59,9 @@ func (c *Console) ExitOnInterrupt() (stop func() bool) {
 	return context.AfterFunc(c.Ctx, func() { os.Exit(exitcode.Cancelled) })
 }
 
-// StopWithReader makes a closed output count as an interrupt, for commands that must shut down in order: a reader
+// StopOnBrokenPipe makes a closed output count as an interrupt, for commands that must shut down in order: a reader
 // such as head may close it. Otherwise the system would end a process that writes to a closed pipe.
-func (c *Console) StopWithReader() {
+func (c *Console) StopOnBrokenPipe() {
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // makes such a write return an error
 	c.Out, c.Err = outputUntilClosed{c.Out, c.Interrupt}, outputUntilClosed{c.Err, c.Interrupt}
 }

@@ -25,7 +25,7 @@ func TestSignalsAtOnceAreOneInterrupt(t *testing.T) {
 		send(0, syscall.SIGTERM)
 		require.Equal(t, 1, first)
 		send(0, syscall.SIGTERM)
-		send(sameInterrupt-1, syscall.SIGTERM)
+		send(interruptWindow-1, syscall.SIGTERM)
 		require.Zero(t, second)
 		send(1, os.Interrupt)
 		require.Equal(t, 1, second)

@@ -103,8 +103,8 @@ type stepView struct {
 	highest func() *results.HighestRate
 }
 
-// on adds what the search has found so far to the page of the running step.
-func (v *stepView) on(step web.Result) web.Result {
+// addTo adds what the search has found so far to the page of the running step.
+func (v *stepView) addTo(step web.Result) web.Result {
 	if v == nil {
 		return step
 	}
@@ -119,7 +119,7 @@ func (v *stepView) on(step web.Result) web.Result {
 type search struct {
 	command    *RunCommand
 	console    *commandIO
-	place      *place // the gate that runs the steps, and its client
+	place      *gateConnection // the gate that runs the steps, and its client
 	spec       protocol.JobSpec
 	load       *findrate.Load
 	thresholds threshold.Set
@@ -136,7 +136,7 @@ type search struct {
 
 // findRate runs a job at several rates, one after another; each run is a step of the search. It returns the result of
 // the step that search.end selects, with the findings of the search.
-func (r *RunCommand) findRate(c *commandIO, p *place, spec protocol.JobSpec, thresholds threshold.Set) (
+func (r *RunCommand) findRate(c *commandIO, p *gateConnection, spec protocol.JobSpec, thresholds threshold.Set) (
 	ending, error,
 ) {
 	scaled, err := findrate.NewLoad(spec)
@@ -216,7 +216,7 @@ func (s *search) run(next ratesearch.Decision) error {
 		s.console.sayf("confirming %s for %v\n", results.PerSecond(rate), next.Length)
 	}
 	console := s.console.muted() // print only one line for the whole step
-	console.step = " at " + results.PerSecond(rate)
+	console.titleSuffix = " at " + results.PerSecond(rate)
 	thresholds, windows := s.thresholds, &findrate.Windows{}
 	thresholds.WarmUp = next.WarmUp
 	began, used := time.Now(), processorTime()
@@ -243,7 +243,7 @@ func (s *search) run(next ratesearch.Decision) error {
 		Rate: rate, Length: next.Length, WarmUp: next.WarmUp, Took: took, Criteria: s.thresholds.Conditions,
 		Timeout: s.load.Timeout(), Ending: &end.Ending, Windows: windows, Journey: s.config.Journey,
 	}
-	if s.place.group != nil { // The cluster runs in this process, so the CPU use of its load is known.
+	if s.place.localCluster != nil { // The cluster runs in this process, so the CPU use of its load is known.
 		taken.Processors = min(1, (processorTime()-used).Seconds()/next.Length.Seconds()/float64(runtime.NumCPU()))
 	}
 	step, row := taken.Measure()

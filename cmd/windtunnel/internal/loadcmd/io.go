@@ -14,11 +14,11 @@ import (
 // commandIO is the console of a command that shows a job, with the views that are open on it.
 type commandIO struct {
 	*remote.Process
-	screen *live.Screen // draws a running job on the terminal; nil: progress is printed as lines
-	title  string       // the title of screen
-	step   string       // the text after the title while --find-rate runs one of its rates
-	page   *web.Page    // shows the job in a browser; nil without --web
-	site   *web.Server  // serves page
+	screen      *live.Screen // draws a running job on the terminal; nil: progress is printed as lines
+	title       string       // the title of screen
+	titleSuffix string       // the text after the title while --find-rate runs one of its rates
+	page        *web.Page    // shows the job in a browser; nil without --web
+	site        *web.Server  // serves page
 }
 
 // NewIO returns what the Run methods of this package take.
@@ -37,8 +37,8 @@ func (c *commandIO) sayf(format string, args ...any) {
 	c.Printf("%s", live.Fold(fmt.Sprintf(format, args...), live.Width(c.Terminal)))
 }
 
-// foldProblems makes error messages fit a terminal, too.
-func (c *commandIO) foldProblems() {
+// wrapErrorMessages makes error messages fit a terminal, too.
+func (c *commandIO) wrapErrorMessages() {
 	if c.Terminal != nil {
 		c.Fold = func(message string) string { return live.Fold(message, live.Width(os.Stderr)) }
 	}

@@ -86,18 +86,18 @@ func (f *gateFlags) awaitLeader(
 	}
 }
 
-// doubt records whether a request may have an effect although it has failed. A command repeats its request while no
-// gate leads, and the last error says nothing about the earlier attempts.
-type doubt struct{ exists bool }
+// possibleEffect records whether a request may have an effect although it has failed. A command repeats its request
+// while no gate leads, and the last error says nothing about the earlier attempts.
+type possibleEffect struct{ exists bool }
 
 // note records the error of an attempt, and returns it.
-func (d *doubt) note(err error) error {
+func (d *possibleEffect) note(err error) error {
 	d.exists = d.exists || errors.Is(err, core.ErrIndefinite)
 	return err
 }
 
-// explain adds advice to the last error of a request, unless the request certainly has no effect.
-func (d *doubt) explain(err error, advice string) error {
+// withAdvice adds advice to the last error of a request, unless the request certainly has no effect.
+func (d *possibleEffect) withAdvice(err error, advice string) error {
 	if err == nil || !d.exists || rpc.IsPermanent(err) {
 		return err
 	}
@@ -122,7 +122,7 @@ func (StatusCommand) Help() string {
 
 // Run executes the command.
 func (s *StatusCommand) Run(c *commandIO) error {
-	s.findGate()
+	s.useLocalGateIfAny()
 	return s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		text, err := s.text(ctx, c, gateClient)
 		if err != nil {
@@ -183,9 +183,9 @@ func (k *CancelCommand) Run(c *commandIO) error {
 		return exitcode.With(exitcode.Usage,
 			fmt.Errorf("--reason has %d bytes, must have at most %d", len(k.Reason), maxReason))
 	}
-	k.findGate()
+	k.useLocalGateIfAny()
 	var answer protocol.Cancelling
-	var effect doubt
+	var effect possibleEffect
 	err := k.withClient(c, func(ctx context.Context, gateClient *client.Client) (err error) {
 		answer, err = gateClient.Cancel(ctx, k.Job, k.Reason)
 		return effect.note(err)
@@ -194,7 +194,7 @@ func (k *CancelCommand) Run(c *commandIO) error {
 	case errors.Is(err, rpc.StandBy):
 		return follow.Unconfirmed(core.Address(k.Gate), k.Job, err)
 	case err != nil:
-		return effect.explain(err, fmt.Sprintf("The job may still be cancelled: repeat the command, or see "+
+		return effect.withAdvice(err, fmt.Sprintf("The job may still be cancelled: repeat the command, or see "+
 			"`windtunnel status %s`", k.Job))
 	case !answer.Accepted:
 		return exitcode.With(exitcode.Failed, fmt.Errorf("job %s had ended before: %s", k.Job, answer.State))
@@ -220,8 +220,8 @@ func (FollowCommand) Help() string {
 
 // Run executes the command.
 func (f *FollowCommand) Run(c *commandIO) error {
-	c.foldProblems()
-	f.findGate()
+	c.wrapErrorMessages()
+	f.useLocalGateIfAny()
 	err := f.check()
 	if err == nil && f.WarmUp < 0 {
 		err = fmt.Errorf("--warm-up is %v, must be 0s or longer", f.WarmUp)
@@ -290,7 +290,7 @@ func acceptedAt(
 
 // criteria returns the thresholds by which the job is judged: the job's own, and the thresholds of the flags.
 func (f *FollowCommand) criteria(job protocol.JobStatus) (judged criteria.Criteria, err error) {
-	if judged, err = criteria.OfFollowed(job, f.Threshold, jobfile.ThresholdsOf); err != nil {
+	if judged, err = criteria.OfFollowedJob(job, f.Threshold, jobfile.ThresholdsOf); err != nil {
 		return judged, exitcode.With(exitcode.Usage, err)
 	}
 	if f.WarmUp > 0 {

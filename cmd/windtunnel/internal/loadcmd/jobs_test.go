@@ -45,18 +45,18 @@ func TestOnlyARequestWithoutEffectIsReportedAsRefused(t *testing.T) {
 }
 
 func TestAdviceIsGivenIfAnyAttemptMayHaveAnEffect(t *testing.T) {
-	var unknown doubt // records whether any failed attempt may have taken effect
+	var unknown possibleEffect // records whether any failed attempt may have taken effect
 	busy := &rpc.CallError{To: "g:1", Method: "m", Definite: true, Cause: rpc.Busy}
-	require.Same(t, busy, unknown.explain(unknown.note(busy), "Look"))
+	require.Same(t, busy, unknown.withAdvice(unknown.note(busy), "Look"))
 	_ = unknown.note(&rpc.CallError{Cause: rpc.StandBy})
-	require.EqualError(t, unknown.explain(unknown.note(busy), "Look"), "call m of g:1: busy. Look")
+	require.EqualError(t, unknown.withAdvice(unknown.note(busy), "Look"), "call m of g:1: busy. Look")
 	var said strings.Builder
-	interrupted := unknown.explain(exitcode.With(exitcode.Cancelled, context.Canceled), "Look")
+	interrupted := unknown.withAdvice(exitcode.With(exitcode.Cancelled, context.Canceled), "Look")
 	require.Equal(t, exitcode.Cancelled, (&console.Console{Err: &said}).ExitCode(interrupted))
 	require.Contains(t, said.String(), "context canceled. Look")
 	conflict := rpc.Errorf(rpc.Conflict, "not paused")
-	require.Same(t, conflict, unknown.explain(unknown.note(conflict), "Look"))
-	require.NoError(t, unknown.explain(nil, "Look"))
+	require.Same(t, conflict, unknown.withAdvice(unknown.note(conflict), "Look"))
+	require.NoError(t, unknown.withAdvice(nil, "Look"))
 }
 
 func TestAcceptedAtUsesTheElapsedTimeOrTheAgeInTheJobList(t *testing.T) {

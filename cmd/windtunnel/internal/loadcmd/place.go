@@ -16,18 +16,18 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
-// place is where the command runs its jobs: a gate, and a client that is connected to it.
-type place struct {
-	gate      core.Address
-	submitter *remote.Client
-	group     *cluster.Group // the cluster in this process; nil: the gate runs elsewhere
-	stops     []func()       // functions that stop the parts, in the order in which the parts were started
+// gateConnection is where the command runs its jobs: a gate, and a client that is connected to it.
+type gateConnection struct {
+	gate         core.Address
+	submitter    *remote.Client
+	localCluster *cluster.Group // the cluster in this process; nil: the gate runs elsewhere
+	stops        []func()       // functions that stop the parts, in the order in which the parts were started
 }
 
-// openPlace starts a client. Unless the flags name a gate, it first starts a cluster in this process that can run jobs
-// like spec.
-func (r *RunCommand) openPlace(c *commandIO, spec *protocol.JobSpec) (p *place, err error) {
-	p = &place{gate: core.Address(r.Gate)}
+// connectToGate starts a client. Unless the flags name a gate, it first starts a cluster in this process that can run
+// jobs like spec.
+func (r *RunCommand) connectToGate(c *commandIO, spec *protocol.JobSpec) (p *gateConnection, err error) {
+	p = &gateConnection{gate: core.Address(r.Gate)}
 	defer func() {
 		if err != nil {
 			_ = p.close() // err is the error that matters
@@ -38,12 +38,12 @@ func (r *RunCommand) openPlace(c *commandIO, spec *protocol.JobSpec) (p *place, 
 		c.JoinWithin = r.Connect
 		err = c.ConnectSecurely(r.Gate, r.JoinFlag, r.CertificateFlags)
 	} else {
-		err = p.startCluster(c, r, spec, cluster.Local{Log: log, Engine: r.sampled})
+		err = p.startCluster(c, r, spec, cluster.Local{Log: log, Engine: r.wrapForSamples})
 	}
 	if err != nil {
 		return p, err
 	}
-	submitter, stop, err := c.StartClient(p.gate, log, r.unattended())
+	submitter, stop, err := c.StartClient(p.gate, log, r.unattendedTimeout())
 	if err == nil {
 		p.submitter, p.stops = submitter, append(p.stops, stop)
 	}
@@ -79,7 +79,7 @@ func localDatacenters(t threshold.Set) (names []string) {
 	return names
 }
 
-func (p *place) startCluster(c *commandIO, r *RunCommand, spec *protocol.JobSpec, local cluster.Local) error {
+func (p *gateConnection) startCluster(c *commandIO, r *RunCommand, spec *protocol.JobSpec, local cluster.Local) error {
 	local.GateListen, local.Datacenters = "127.0.0.1:0", spec.Datacenters
 	local.Workers, local.Cores = r.Workers, coresOf(*spec, r.Workers)
 	if r.Program != "" {
@@ -94,15 +94,15 @@ func (p *place) startCluster(c *commandIO, r *RunCommand, spec *protocol.JobSpec
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, err)
 	}
-	p.group, p.gate = group, address
+	p.localCluster, p.gate = group, address
 	p.stops = append(p.stops, func() { remote.StopSoon(group.Stop) }) // what a node loses now does not matter
 	return nil
 }
 
 // close stops everything. It returns an error if a node in this process has crashed, which is a bug in windtunnel.
-func (p *place) close() (crashed error) {
-	if p.group != nil {
-		crashed = p.group.Err()
+func (p *gateConnection) close() (crashed error) {
+	if p.localCluster != nil {
+		crashed = p.localCluster.Err()
 	}
 	for i := len(p.stops) - 1; i >= 0; i-- {
 		p.stops[i]()

@@ -18,29 +18,29 @@ import (
 // progress prints a running job as plain lines: one per second while load is sent, and one for each event that the
 // user may need to know.
 type progress struct {
-	console *commandIO
-	job     string
-	course  *series.Recorder // the job's time series
+	console    *commandIO
+	job        string
+	timeSeries *series.Recorder // the job's time series
 
-	mu        sync.Mutex // guards the fields below, which the subscription's task and the ticking goroutine use
-	status    protocol.JobStatus
-	at        time.Time // when status arrived; zero before the first status
-	began     time.Time // when the job was accepted
-	state     string    // the last state printed
-	since     time.Time // when the state last changed
-	workflows map[string]protocol.WorkflowState
-	lost      int           // how many of status.Degraded, the descriptions of what the job has lost, were printed
-	sent      uint64        // the number of sent requests, as last printed
-	elapsed   time.Duration // the job's time in the last printed line
-	recent    stats.Sketch  // response times of the windows since that line
-	answers   uint64        // responses in the windows since that line
-	silent    bool          // the gate's silence was printed
-	refusal   func() error  // why the gate refuses to continue for now; nil if not known
+	mu          sync.Mutex // guards the fields below, which the subscription's task and the ticking goroutine use
+	status      protocol.JobStatus
+	at          time.Time // when status arrived; zero before the first status
+	began       time.Time // when the job was accepted
+	state       string    // the last state printed
+	since       time.Time // when the state last changed
+	workflows   map[string]protocol.WorkflowState
+	lost        int           // how many of status.Degraded, the descriptions of what the job has lost, were printed
+	sent        uint64        // the number of sent requests, as last printed
+	elapsed     time.Duration // the job's time in the last printed line
+	recent      stats.Sketch  // response times of the windows since that line
+	recentCount uint64        // responses in the windows since that line
+	silent      bool          // the gate's silence was printed
+	refusal     func() error  // why the gate refuses to continue for now; nil if not known
 }
 
 func newProgress(c *commandIO, job string, course *series.Recorder) *progress {
 	return &progress{
-		console: c, job: job, course: course,
+		console: c, job: job, timeSeries: course,
 		workflows: map[string]protocol.WorkflowState{},
 	}
 }
@@ -104,7 +104,7 @@ func (p *progress) windows(windows []stats.Window) {
 			if responses+requests.Counts.Unknown > 0 { // Refused connections would look like fast responses.
 				p.recent.Merge(&requests.Measures.Latency)
 			}
-			p.answers += responses
+			p.recentCount += responses
 		}
 	}
 }
@@ -195,12 +195,12 @@ func (p *progress) draw(now time.Time, silence time.Duration) {
 		return
 	}
 	p.mu.Lock()
-	view := live.View{Name: p.console.title + p.console.step, Status: p.status, Silence: silence}
+	view := live.View{Name: p.console.title + p.console.titleSuffix, Status: p.status, Silence: silence}
 	if !p.at.IsZero() {
 		view.Elapsed = p.status.Elapsed + now.Sub(p.at)
 	}
 	p.mu.Unlock()
-	view.Series = p.course.Series()
+	view.Series = p.timeSeries.Series()
 	p.console.screen.Show(view.Lines)
 }
 
@@ -216,13 +216,13 @@ func (p *progress) line(elapsed time.Duration) {
 	} else if elapsed > p.elapsed {
 		seconds := (elapsed - p.elapsed).Seconds()
 		rate = fmt.Sprintf("%.0f/s", float64(sent-p.sent)/seconds)
-		answered = fmt.Sprintf("%.0f/s", float64(p.answers)/seconds)
+		answered = fmt.Sprintf("%.0f/s", float64(p.recentCount)/seconds)
 	}
 	if p.recent.Count() > 0 {
 		p50, p99 = outcome.Duration(p.recent.Quantile(0.5)), outcome.Duration(p.recent.Quantile(0.99))
 	}
 	p.console.sayf(lineFormat, fmt.Sprintf("%.1fs", elapsed.Seconds()), outcome.Sent(p.status), rate, answered,
 		p50, p99, outcome.Errors(p.status))
-	p.sent, p.elapsed, p.answers = sent, elapsed, 0
+	p.sent, p.elapsed, p.recentCount = sent, elapsed, 0
 	p.recent.Reset()
 }

@@ -46,7 +46,7 @@ func TestLinesOfALargeJobFitEightyColumns(t *testing.T) {
 	p.status = protocol.JobStatus{Planned: 3_600_000, Totals: stats.Counts{OK: 3_599_000}}
 	for _, elapsed := range []time.Duration{3598 * time.Second, 3599 * time.Second} {
 		p.recent.Add(310 * time.Microsecond)
-		p.answers = 100_000
+		p.recentCount = 100_000
 		p.line(elapsed)
 	}
 	require.Contains(t, out.String(), "3599000 of 3600000")

@@ -109,7 +109,7 @@ func (f *gateFlags) fetchKept(c *commandIO, job string) (file []byte, err error)
 func keptFailure(err error) error {
 	var refusal *rpc.RemoteError
 	if errors.Is(err, rpc.NotFound) && errors.As(err, &refusal) {
-		return remote.Sentence(refusal.Detail, err)
+		return remote.WithMessage(refusal.Detail, err)
 	}
 	return err
 }

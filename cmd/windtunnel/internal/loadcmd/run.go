@@ -37,8 +37,9 @@ type RunCommand struct {
 	Samples string        `env:"-" help:"Write a table with a row for each request to this file." placeholder:"FILE"`
 	Connect time.Duration `help:"How long to try to submit the job without progress." default:"30s"`
 
-	// sampled wraps an engine so that each request adds a row to the file of --samples. It is nil without that flag.
-	sampled func(load.Engine) load.Engine
+	// wrapForSamples wraps an engine so that each request adds a row to the file of --samples. It is nil without that
+	// flag.
+	wrapForSamples func(load.Engine) load.Engine
 
 	remote.JoinFlag
 	remote.CertificateFlags
@@ -167,7 +168,7 @@ func indented(text string) string {
 
 // Run executes the command.
 func (r *RunCommand) Run(c *commandIO) error {
-	c.foldProblems()
+	c.wrapErrorMessages()
 	stop := c.ExitOnInterrupt()
 	job, err := r.job(c)
 	if err == nil {
@@ -295,7 +296,7 @@ func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds thre
 	if r.Gate == "" && len(spec.Datacenters) == 0 {
 		spec.Datacenters = localDatacenters(thresholds)
 	}
-	p, err := r.openPlace(c, &spec)
+	p, err := r.connectToGate(c, &spec)
 	if err != nil {
 		return end, err
 	}
@@ -309,7 +310,7 @@ func (r *RunCommand) runJob(c *commandIO, spec protocol.JobSpec, thresholds thre
 // runAt runs a job on the gate of p, which has the gate's address and a client that is connected to it. step is nil
 // unless the job tries one rate for --find-rate.
 func (r *RunCommand) runAt(
-	c *commandIO, p *place, spec protocol.JobSpec, thresholds threshold.Set, step *stepView,
+	c *commandIO, p *gateConnection, spec protocol.JobSpec, thresholds threshold.Set, step *stepView,
 ) (end ending, err error) {
 	gate, submitter := p.gate, p.submitter.Client
 	judged := criteria.Of(spec, thresholds)
@@ -328,8 +329,8 @@ func (r *RunCommand) runAt(
 	var control web.Control
 	if step == nil { // --find-rate chooses its rates itself
 		control = controlOf(gate, submitter, submitted.Job)
-		if p.group != nil {
-			defer announce(submitted.Job, gate)()
+		if p.localCluster != nil {
+			defer announceLocalGate(submitted.Job, gate)()
 		}
 	}
 	// Owned makes an interrupt cancel the job, and not only the wait for it.
@@ -345,8 +346,8 @@ func (r *RunCommand) runAt(
 	return end, err
 }
 
-// unattended returns how long the job may be without a client before the gate cancels it.
-func (r *RunCommand) unattended() time.Duration {
+// unattendedTimeout returns how long the job may be without a client before the gate cancels it.
+func (r *RunCommand) unattendedTimeout() time.Duration {
 	if r.Detach {
 		return 0 // a detached job is never cancelled for lack of a client that follows it
 	}

@@ -21,9 +21,9 @@ func runningFile(job string) string {
 	return filepath.Join(cache, "windtunnel", "running", job)
 }
 
-// announce lets other commands of this user find the gate of a job that runs in this process, until withdraw is called.
-// If the announcement fails, the job still runs.
-func announce(job string, gate core.Address) (withdraw func()) {
+// announceLocalGate lets other commands of this user find the gate of a job that runs in this process, until withdraw
+// is called. If the announcement fails, the job still runs.
+func announceLocalGate(job string, gate core.Address) (withdraw func()) {
 	file := runningFile(job)
 	if file == "" || os.MkdirAll(filepath.Dir(file), 0o700) != nil || os.WriteFile(file, []byte(gate), 0o600) != nil {
 		return func() {}
@@ -31,9 +31,9 @@ func announce(job string, gate core.Address) (withdraw func()) {
 	return func() { _ = os.Remove(file) } // a leftover file is harmless: its job has ended
 }
 
-// findGate points the flags at the embedded gate of a local `windtunnel run` process, if such a process runs the job.
-// That gate has no certificates.
-func (f *jobFlags) findGate() {
+// useLocalGateIfAny points the flags at the embedded gate of a local `windtunnel run` process, if such a process runs
+// the job. That gate has no certificates.
+func (f *jobFlags) useLocalGateIfAny() {
 	if gate, err := os.ReadFile(runningFile(f.Job)); err == nil {
 		f.gateFlags = gateFlags{Gate: string(gate)}
 	}

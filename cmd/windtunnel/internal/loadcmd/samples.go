@@ -17,12 +17,12 @@ func (r *RunCommand) openSamples(c *commandIO, spec *protocol.JobSpec) (close fu
 	if r.Samples == "" {
 		return func() error { return nil }
 	}
-	write := func(fill func(io.Writer) error) error { return outfile.Fill(r.Samples, fill) }
+	write := func(fill func(io.Writer) error) error { return outfile.WriteWith(r.Samples, fill) }
 	if r.Samples == standardOutput {
 		write = func(fill func(io.Writer) error) error { return fill(c.Data) }
 	}
 	table := samples.Create(write, hasNamesBeyondASCII(spec))
-	r.sampled = table.Engine
+	r.wrapForSamples = table.Engine
 	return func() error {
 		if err := table.Close(); err != nil {
 			return fmt.Errorf("--samples: %w", err)

@@ -78,13 +78,13 @@ func (s *SetCommand) Run(c *commandIO) error {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	change.Key = rand.Uint64() | 1 // an idempotency key, reused if the request is repeated for another gate
-	s.findGate()
-	var unknown doubt // remembers whether a failed try may still have taken effect
+	s.useLocalGateIfAny()
+	var unknown possibleEffect // remembers whether a failed try may still have taken effect
 	err = s.withClient(c, func(ctx context.Context, gateClient *client.Client) error {
 		lines, err := changeJob(ctx, core.Address(s.Gate), gateClient, change)
 		// The rate was validated above, so the gate refuses it only because the job has several workflows.
 		if errors.Is(err, rpc.Invalid) && s.Workflow == "" {
-			return remote.Sentence(err.Error()+" with --workflow", err) // Sentence wraps err in a new text.
+			return remote.WithMessage(err.Error()+" with --workflow", err) // Sentence wraps err in a new text.
 		}
 		for _, line := range lines {
 			c.sayf("%s\n", line)
@@ -94,7 +94,7 @@ func (s *SetCommand) Run(c *commandIO) error {
 	if errors.Is(err, rpc.Conflict) {
 		return exitcode.With(exitcode.Failed, err)
 	}
-	return unknown.explain(err, adviceForUnknownChange(s.Job))
+	return unknown.withAdvice(err, adviceForUnknownChange(s.Job))
 }
 
 // adviceForUnknownChange says what to do about a change that is neither confirmed nor refused.
@@ -113,9 +113,9 @@ func changeJob(
 	case err == nil && len(answer.Workflows) == 0:
 		return []string{"the workflows that have not started are " + change.Action.String() + "d"}, nil
 	case errors.As(err, &refused) && (refused.Code == rpc.Conflict || refused.Code == rpc.Invalid):
-		err = remote.Sentence(refused.Detail, err)
+		err = remote.WithMessage(refused.Detail, err)
 	case refused == nil && errors.Is(err, core.ErrIndefinite):
-		err = remote.Sentence(fmt.Sprintf("no response from the gate at %s", gate), err)
+		err = remote.WithMessage(fmt.Sprintf("no response from the gate at %s", gate), err)
 	}
 	return outcome.ChangeLines(answer.Workflows), remote.GateFailure(gate, err)
 }
@@ -134,8 +134,8 @@ func controlOf(gate core.Address, gateClient *client.Client, job string) web.Con
 		}
 		ctx, cancel := context.WithTimeout(ctx, remote.ResponseTimeout(gate))
 		defer cancel()
-		var unknown doubt
+		var unknown possibleEffect
 		lines, err := changeJob(ctx, gate, gateClient, change)
-		return lines, unknown.explain(unknown.note(err), adviceForUnknownChange(job))
+		return lines, unknown.withAdvice(unknown.note(err), adviceForUnknownChange(job))
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 // submit submits the job to the gate of p, through p's client. The --connect timeout restarts whenever the upload of a
 // large job makes progress.
-func (r *RunCommand) submit(c *commandIO, p *place, spec protocol.JobSpec) (protocol.Submitted, error) {
+func (r *RunCommand) submit(c *commandIO, p *gateConnection, spec protocol.JobSpec) (protocol.Submitted, error) {
 	gate, submitter, key := p.gate, p.submitter.Client, r.Key
 	if key == "" {
 		key = fmt.Sprintf("%s-%d-%d", spec.Name, os.Getpid(), time.Now().UnixNano())

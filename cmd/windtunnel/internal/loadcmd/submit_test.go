@@ -77,7 +77,7 @@ func (g *hungGate) run(t *testing.T) string {
 	require.NoError(t, err)
 	defer stop()
 	r := &RunCommand{Detach: true, Connect: time.Hour}
-	_, err = r.runAt(c, &place{gate: address, submitter: submitter}, protocol.JobSpec{Name: "n"}, threshold.Set{}, nil)
+	_, err = r.runAt(c, &gateConnection{gate: address, submitter: submitter}, protocol.JobSpec{Name: "n"}, threshold.Set{}, nil)
 	require.Equal(t, exitcode.Cancelled, c.ExitCode(err), said.String())
 	return said.String()
 }
@@ -119,7 +119,7 @@ func TestAnInterruptEndsASubmissionThatHasReachedNoGate(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	c := NewIO(&console.Console{Ctx: ctx, StopNow: t.Context(), Out: new(strings.Builder), Err: &said})
-	p := &place{gate: "127.0.0.1:0"} // nothing can listen there
+	p := &gateConnection{gate: "127.0.0.1:0"} // nothing can listen there
 	submitter, stop, err := c.StartClient(p.gate, slog.New(slog.DiscardHandler), 0)
 	require.NoError(t, err)
 	defer stop()

@@ -42,7 +42,7 @@ func (t *TargetCommand) Run(c *commandIO) error {
 	if !remote.IsLoopback(t.Listen) {
 		fmt.Fprintf(c.Err, "windtunnel: warning: everybody who reaches %s can use this target\n", t.Listen)
 	}
-	c.StopWithReader()
+	c.StopOnBrokenPipe()
 	ctx, messages, prefix := c.Ctx, c.Out, "target listens on "
 	if t.Child { // `windtunnel run` reads the bare address
 		ctx, prefix = untilClosed(ctx, os.Stdin), ""

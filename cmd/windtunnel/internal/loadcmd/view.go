@@ -178,7 +178,7 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Cl
 		c.allowChanges(w.control)
 		watched := observe.Watch(gateClient.Client, s, w.Criteria, job.Course)
 		watched.Name = c.title
-		c.page.Follow(w.step.on(watched.Document))
+		c.page.Follow(w.step.addTo(watched.Document))
 	}
 	view.refusal = s.Refusal
 	stop := view.start(s.Silent) // Silent returns the time since the gate's last message.
@@ -192,7 +192,7 @@ func (v *viewFlags) watch(c *commandIO, gate core.Address, gateClient *remote.Cl
 func (v *viewFlags) finish(c *commandIO, end ending) error {
 	document := end.Document()
 	c.Flush()                                                      // a file on standard output must follow the progress
-	c.KeepOutput()                                                 // from now on, no output is dropped
+	c.StopDropping()                                               // from now on, no output is dropped
 	end.unwritten = append(end.unwritten, v.write(c, document)...) // first, since showing the summary may block
 	c.closeScreen()
 	// There are no figures to show; Books is the job's accounting.

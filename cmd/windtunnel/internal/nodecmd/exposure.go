@@ -25,8 +25,8 @@ type pagesFlag struct {
 	OpenPages bool `help:"Show all jobs on the pages of --web to everybody, without a login."`
 }
 
-// opensPages reports whether a gate's web pages can be seen without a login. That is so if the gate has no
+// arePagesPublic reports whether a gate's web pages can be seen without a login. That is so if the gate has no
 // certificates, and everybody who reaches the pages also reaches the gate's own port.
-func (f pagesFlag) opensPages(listen, pages string, hasCertificate bool) bool {
+func (f pagesFlag) arePagesPublic(listen, pages string, hasCertificate bool) bool {
 	return f.OpenPages || !hasCertificate && (remote.IsLoopback(web.Address(pages)) || !remote.IsLoopback(listen))
 }

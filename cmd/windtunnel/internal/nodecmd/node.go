@@ -117,7 +117,7 @@ func (g *GateCommand) Run(c *remote.Process) error {
 		go teams.Follow(c.StopNow, log, "the policy")
 		g.access.policy = func() *policy.Logins { return teams.Value().Logins() }
 	}
-	g.access.isOpen = g.opensPages(g.Listen, g.Web, g.hasCertificate())
+	g.access.isOpen = g.arePagesPublic(g.Listen, g.Web, g.hasCertificate())
 	open := g.dataFlag.open
 	if g.Ledger != "" {
 		open = func() (ledger.Ledger, func(), error) { return g.ledgerFlags.open(log) }
@@ -300,7 +300,7 @@ func (u *UpCommand) Run(c *remote.Process) error {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	c.QueueOutput()
-	u.access.isOpen = u.opensPages(u.Listen, u.Web, false)
+	u.access.isOpen = u.arePagesPublic(u.Listen, u.Web, false)
 	kept, closeLedger, err := u.dataFlag.open()
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func TestPagesAreNoMoreOpenThanTheGate(t *testing.T) {
 		{local, "8090", false, true}, {local, ":8090", false, false}, {public, ":8090", false, true},
 		{local, "8090", true, false}, {public, "8090", true, false}, {public, ":8090", true, false},
 	} {
-		require.Equal(t, c.isOpen, pagesFlag{}.opensPages(c.listen, c.pages, c.hasCertificate), "%+v", c)
-		require.True(t, pagesFlag{OpenPages: true}.opensPages(c.listen, c.pages, c.hasCertificate))
+		require.Equal(t, c.isOpen, pagesFlag{}.arePagesPublic(c.listen, c.pages, c.hasCertificate), "%+v", c)
+		require.True(t, pagesFlag{OpenPages: true}.arePagesPublic(c.listen, c.pages, c.hasCertificate))
 	}
 }

@@ -79,7 +79,7 @@ func (w *webFlag) serve(c *remote.Process, gateAt core.Address, nodes ...*cluste
 func (w *webFlag) remark() string {
 	switch hasLogins := w.access.logins() != nil; {
 	case !hasLogins && !w.access.isOpen:
-		return closedPages
+		return closedPagesRemark
 	case hasLogins && !remote.IsLoopback(web.Address(w.Web)):
 		return "warning: " + w.Web + " has no TLS, so passwords and results cross the network in the clear: put a " +
 			"proxy with TLS in front of it"

@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/web"
 )
 
-// closedPages says why a gate shows no web pages, and how to open them.
-const closedPages = "the pages of jobs are closed: add logins to the gate's --policy (docs/operating/security.md), " +
+// closedPagesRemark says why a gate shows no web pages, and how to open them.
+const closedPagesRemark = "the pages of jobs are closed: add logins to the gate's --policy (docs/operating/security.md), " +
 	"or start it with --open-pages to show all jobs to everybody"
 
 // access says who may open the pages of a node.
@@ -48,7 +48,7 @@ func (a access) forViewers(serve web.ViewerHandler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		switch client, status := a.viewer(r); status {
 		case http.StatusForbidden:
-			http.Error(w, closedPages, status)
+			http.Error(w, closedPagesRemark, status)
 		case http.StatusUnauthorized:
 			w.Header().Set("WWW-Authenticate", `Basic realm="windtunnel", charset="UTF-8"`)
 			http.Error(w, fmt.Sprintf("log in with a name from the logins of the gate's policy, and its password of "+

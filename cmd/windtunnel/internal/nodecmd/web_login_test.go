@@ -103,6 +103,6 @@ func TestAGateSaysIfItsPagesAreClosedOrSendPasswordsInTheClear(t *testing.T) {
 	logins := access{policy: policyWithLogins(t, "ann").Logins}
 	require.Empty(t, (&webFlag{Web: "8080", access: logins}).remark())
 	require.Empty(t, (&webFlag{Web: ":8080", access: access{isOpen: true}}).remark())
-	require.Equal(t, closedPages, (&webFlag{Web: "8080"}).remark())
+	require.Equal(t, closedPagesRemark, (&webFlag{Web: "8080"}).remark())
 	require.Contains(t, (&webFlag{Web: ":8080", access: logins}).remark(), "has no TLS")
 }

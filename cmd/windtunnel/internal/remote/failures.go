@@ -23,8 +23,8 @@ type sentence struct {
 	err  error
 }
 
-// Sentence returns an error that reads as text and wraps err.
-func Sentence(text string, err error) error { return &sentence{text, err} }
+// WithMessage returns an error that reads as text and wraps err.
+func WithMessage(text string, err error) error { return &sentence{text, err} }
 
 func (e *sentence) Error() string { return e.text }
 

@@ -84,7 +84,7 @@ type acceptCandidate struct {
 func candidatesOf(c *console.Console, last accept.Search) (all []acceptCandidate, err error) {
 	kept := last.Unwritten // failure files that the search has not written to a failure folder
 	for _, path := range last.Files {
-		f, err := resolve(path)
+		f, err := resolveFailure(path)
 		if err != nil {
 			return nil, err
 		} else if f.suite == nil {
@@ -161,7 +161,7 @@ func (a *AcceptCommand) selection() (last accept.Search, err error) {
 		last = accept.Of(a.Files) // a search that has reported exactly these files
 	}
 	last.Failures = cmp.Or(a.Failures, last.Failures, gotest.DefaultFailures)
-	if wrong := gotest.CheckFailures(last.Failures); wrong != nil {
+	if wrong := gotest.CheckFailureFolder(last.Failures); wrong != nil {
 		return last, fmt.Errorf("--failures: %w", wrong)
 	}
 	return last, err

@@ -21,6 +21,6 @@ func (*DemoCommand) Help() string {
 
 // Run executes the command.
 func (d *DemoCommand) Run(c *console.Console) error {
-	c.StopWithReader()
+	c.StopOnBrokenPipe()
 	return demo.Execute(c.Ctx, d.Fault, c.Out, c.IsTerminal())
 }

@@ -20,9 +20,9 @@ func isGiven(parsed *kong.Context, flag string) bool {
 // runs. Without --seeds, only --for limits the runs of --flaky. Without --for, an ordinary search may last until the
 // timeout of go test.
 func (t *TestCommand) AfterApply(parsed *kong.Context) error {
-	t.overtime = !isGiven(parsed, "shrink")
+	t.shrinkMayOverrun = !isGiven(parsed, "shrink")
 	if !isGiven(parsed, "for") && t.Flaky == "" && !t.Types {
-		t.maxFor = cmp.Or(t.Timeout, run.GoTestTimeout)
+		t.maxSearchTime = cmp.Or(t.Timeout, run.GoTestTimeout)
 	}
 	if t.Flaky != "" && !isGiven(parsed, "seeds") {
 		t.Seeds = math.MaxInt32
@@ -32,7 +32,7 @@ func (t *TestCommand) AfterApply(parsed *kong.Context) error {
 
 // AfterApply lets shrinking exceed its time to make its minimum number of runs, unless --shrink is given.
 func (r *RacesCommand) AfterApply(parsed *kong.Context) error {
-	r.overtime = !isGiven(parsed, "shrink")
+	r.shrinkMayOverrun = !isGiven(parsed, "shrink")
 	return nil
 }
 

@@ -28,7 +28,7 @@ func (*MergeCommand) Help() string {
 // Run executes the command.
 func (m *MergeCommand) Run(c *console.Console) error {
 	defer c.ExitOnInterrupt()()
-	if err := m.writable(m.Out); err != nil {
+	if err := m.checkWritable(m.Out); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	accepted, err := gotest.ReadAccepted(m.Out)

@@ -60,7 +60,7 @@ func night(t *testing.T, merged string, base uint64, which string, all ...explor
 			require.NoError(t, err)
 		}
 		c := &console.Console{Ctx: t.Context(), Out: &bytes.Buffer{}, Err: &bytes.Buffer{}}
-		_ = s.play(c, explore.Campaign{
+		_ = s.runAndReport(c, explore.Campaign{
 			Scenarios: all, Base: base, Seeds: 20, Parallel: 1, Collect: true, Strategy: explore.Random,
 		}, map[string]explore.Demands{all[0].Name: {Sometimes: []string{"started", "ended"}}})
 		folders = append(folders, s.Out)

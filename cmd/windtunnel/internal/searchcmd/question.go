@@ -29,8 +29,8 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 	if f.Parallel < 0 {
 		return recheck.Question{}, fmt.Errorf("--parallel is %d, must not be negative", f.Parallel)
 	}
-	failure, err := resolve(path)
-	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.with(), Parallel: f.Parallel, InPlace: f.InPlace}
+	failure, err := resolveFailure(path)
+	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.serverConfig(), Parallel: f.Parallel, InPlace: f.InPlace}
 	// f.export adds the build flags to GOFLAGS.
 	switch err := cmp.Or(err, f.validateServers(false), f.export(ctx)); {
 	case err != nil:
@@ -53,8 +53,8 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 // checkRecordedServers returns an error if the servers that a failure file records cannot be used. The file may come
 // from another machine and is not trusted, so a setup command runs only if a flag names it.
 func (f recheckFlags) checkRecordedServers(file explore.File) error {
-	recorded, err := run.WithOf(file)
-	if err == nil && recorded.Setup != "" && !f.with().IsSet() {
+	recorded, err := run.RecordedServers(file)
+	if err == nil && recorded.Setup != "" && !f.serverConfig().IsSet() {
 		return fmt.Errorf("a failure file does not run its setup command by itself; if you trust it, add%s",
 			recorded.Flags())
 	}

@@ -52,8 +52,8 @@ func TestOfFailureFile(t *testing.T) {
 }
 `
 
-// resolve reads a failure file, and finds what runs it.
-func resolve(path string) (r resolved, err error) {
+// resolveFailure reads a failure file, and finds what runs it.
+func resolveFailure(path string) (r resolved, err error) {
 	const catalog = "github.com/windtunnel/windtunnel/scenarios"
 	r.Path = path
 	if r.File, err = explore.ReadFile(path); err != nil {

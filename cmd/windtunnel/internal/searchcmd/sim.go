@@ -47,7 +47,7 @@ type SimCommand struct {
 	simMeasures
 	simReports
 
-	around        *incidentSearch // the search around a real job's incident; nil without --incident
+	incidentState *incidentSearch // the search around a real job's incident; nil without --incident
 	minShrinkRuns int             // see findings.Pipeline
 }
 
@@ -71,14 +71,14 @@ func (s *SimCommand) Run(c *console.Console) error {
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	if err := cmp.Or(s.validateMeasures(), s.writable(s.Out)); err != nil {
+	if err := cmp.Or(s.validateMeasures(), s.checkWritable(s.Out)); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	if s.Race && !detector.Built { // This binary was built without -race.
 		return restartWithDetector(c)
 	}
 	// If this binary has no coverage counters, run the search in a binary that has them.
-	if s.covers() && campaign.Covered(s.Out) == nil {
+	if s.wantsCoverage() && campaign.OwnCoverage(s.Out) == nil {
 		if err := shards.CheckCoverage(s.Out); err != nil {
 			return exitcode.With(exitcode.Usage, err)
 		}
@@ -92,15 +92,15 @@ func (s *SimCommand) Run(c *console.Console) error {
 	for _, sc := range chosen {
 		demands[sc.ID] = demandsOf(sc)
 	}
-	if s.around != nil {
+	if s.incidentState != nil {
 		out := c.Out
 		if s.JSON {
 			out = c.Err
 		}
-		fmt.Fprint(out, s.around.Describe())
-		defer func() { fmt.Fprint(out, s.around.Compare(s.around.runs, s.around.reached)) }()
+		fmt.Fprint(out, s.incidentState.Describe())
+		defer func() { fmt.Fprint(out, s.incidentState.Compare(s.incidentState.runs, s.incidentState.reached)) }()
 	}
-	return s.play(c, search, demands)
+	return s.runAndReport(c, search, demands)
 }
 
 // demandsOf returns the states and faults that the runs of a scenario must cover.
@@ -137,7 +137,7 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 	if s.Seeds < 0 || s.For < 0 || s.Parallel < 0 || s.Shrink < 0 {
 		return explore.Campaign{}, errors.New("--seeds, --for, --parallel and --shrink must not be negative")
 	}
-	if s.Race && s.covers() {
+	if s.Race && s.wantsCoverage() {
 		return explore.Campaign{}, errors.New("--race and --cover exclude each other: counters hide data races")
 	}
 	base, err := baseSeed(s.Seed, s.SeedOf)
@@ -164,9 +164,9 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 	return search, nil
 }
 
-// play replays the failure files that are already in --out, runs the campaign and reports both. demands has the
+// runAndReport replays the failure files that are already in --out, runs the campaign and reports both. demands has the
 // coverage that each scenario requires.
-func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands map[string]explore.Demands) error {
+func (s *SimCommand) runAndReport(c *console.Console, search explore.Campaign, demands map[string]explore.Demands) error {
 	selection := slices.Concat(slices.Sorted(slices.Values(s.Scenarios)), []string{"--strategy", search.Strategy.Name})
 	recorder, err := shards.Begin(s.Out,
 		shards.Search{Command: "sim", Selection: strings.Join(selection, " "), Base: search.Base}, s.Shard)
@@ -174,7 +174,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 		return exitcode.With(exitcode.Usage, err)
 	}
 	// quiet tracks for how many runs each scenario has shown nothing new; see --until-quiet.
-	quiet, coverage := campaign.NewQuiet(search.Scenarios, s.UntilQuiet), campaign.Covered(s.Out)
+	quiet, coverage := campaign.NewQuiet(search.Scenarios, s.UntilQuiet), campaign.OwnCoverage(s.Out)
 	recorder.OnSave(coverage.Save)
 	recorder.Add(shards.Demanded(demands, s.rareBranches()))
 	recorder.Add(shards.Tally{Invariants: aimedInvariants(search.Scenarios)})
@@ -183,7 +183,7 @@ func (s *SimCommand) play(c *console.Console, search explore.Campaign, demands m
 		c.Printf("base seed %d, %d scenarios\n", search.Base, len(search.Scenarios))
 	}
 	failures := s.newFailures(c, recorder)
-	unreadable := failures.replayKept(search.Scenarios)
+	unreadable := failures.replaySavedFiles(search.Scenarios)
 	runtime.MemProfileRate = 0 // nothing reads the samples
 	defer garbage.CollectLessOften(800)()
 	started := time.Now()
@@ -235,15 +235,15 @@ func (s *SimCommand) explore(
 		search.Choose = quiet.Choose
 	}
 	search.Each = func(ran explore.Ran) {
-		failures.recorder.Saw(ran)
-		s.around.count(ran.Outcome)
+		failures.recorder.CountRun(ran)
+		s.incidentState.count(ran.Outcome)
 		if s.JSON {
 			printRun(c, ran)
 		} else {
-			watch.Saw(ran, time.Now())
+			watch.RecordRun(ran, time.Now())
 		}
 		failure := ran.Outcome.Failure
-		if quiet.Saw(ran) || s.StopEarly && failure != nil && !failures.pipeline.IsKnown(ran.Scenario, failure) {
+		if quiet.RecordRun(ran) || s.StopEarly && failure != nil && !failures.pipeline.IsKnown(ran.Scenario, failure) {
 			stop()
 		}
 	}

@@ -49,7 +49,7 @@ func TestSimAndItsMergeAccountForEveryEnd(t *testing.T) {
 		var out bytes.Buffer
 		c := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}
 		// TwinEvery: 1 runs every seed twice, and compares the traces.
-		code := c.ExitCode(s.play(c, explore.Campaign{
+		code := c.ExitCode(s.runAndReport(c, explore.Campaign{
 			Scenarios: []explore.Scenario{{Name: "s", Body: body}}, Base: 1, Seeds: 4, Parallel: 1, TwinEvery: 1,
 		}, nil))
 		require.Contains(t, out.String(), says)
@@ -67,9 +67,9 @@ func TestSimWithoutARunIsNoSuccess(t *testing.T) {
 	var out bytes.Buffer
 	c, s := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}, &SimCommand{Out: t.TempDir()}
 	search := explore.Campaign{
-		Scenarios: []explore.Scenario{lateBy("s", holds)}, For: time.Hour, Choose: func([]int) int { return -1 },
+		Scenarios: []explore.Scenario{sleepScenario("s", neverFail)}, For: time.Hour, Choose: func([]int) int { return -1 },
 	}
-	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.play(c, search, nil)))
+	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.runAndReport(c, search, nil)))
 	require.Contains(t, out.String(), "nothing was checked")
 }
 
@@ -88,7 +88,7 @@ func TestSimNamesPendingPanicsAndWorkloadsThatNeverRan(t *testing.T) {
 	var out bytes.Buffer
 	c, s := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}, &SimCommand{Out: t.TempDir()}
 	search := explore.Campaign{Scenarios: []explore.Scenario{scenario}, Base: 1, Seeds: 3}
-	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.play(c, search, nil)), &out)
+	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.runAndReport(c, search, nil)), &out)
 	require.Regexp(t, `(?s)a panic in s/boot.*workload b/late in open.*nothing was checked`, out.String())
 }
 

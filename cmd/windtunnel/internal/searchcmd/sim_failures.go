@@ -34,15 +34,15 @@ func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) 
 	_, source, _, _ := runtime.Caller(0) // The lines of a failure are in the source that this program was built from.
 	// Similar is how many similar schedules must pass before a stored failure counts as gone.
 	return &simFailures{SimCommand: s, c: c, recorder: recorder, pipeline: findings.Pipeline{
-		Folder: s.Out, Source: filepath.Join(gotool.ModuleOf(source), "scenarios"), Incident: s.around.document(),
+		Folder: s.Out, Source: filepath.Join(gotool.ModuleOf(source), "scenarios"), Incident: s.incidentState.document(),
 		Similar: maxSimilar, Shrink: s.Shrink, MinRuns: s.minShrinkRuns, Progress: c.Err, SeedCommand: s.seedCommand,
 		ReplayCommand: func(_, path string) string { return campaign.ReplayCommand(path) },
 		ShrinkFlag:    "--shrink",
 	}}
 }
 
-// replayKept replays the failure files of --out. It returns an error for each that could not be replayed.
-func (s *simFailures) replayKept(searched []explore.Scenario) []error {
+// replaySavedFiles replays the failure files of --out. It returns an error for each that could not be replayed.
+func (s *simFailures) replaySavedFiles(searched []explore.Scenario) []error {
 	s.recorder.FindRemoved(func(name string) bool {
 		_, _, isTest := search.TestOf(name)
 		_, unknown := chosenScenarios([]string{name})
@@ -112,7 +112,7 @@ func (s *simFailures) announce(c *findings.Cause, after time.Duration) {
 // seedCommand returns the command that repeats the run of a seed.
 func (s *SimCommand) seedCommand(found explore.Found) string {
 	scenario := found.File.Scenario
-	if s.around != nil {
+	if s.incidentState != nil {
 		scenario = fmt.Sprintf("--incident %q", s.Incident)
 	}
 	if s.Race {
@@ -160,7 +160,7 @@ func (s *simFailures) print(c *findings.Cause) (text string) {
 	text, err := c.Story.Text(), c.Err
 	fmt.Fprintf(s.c.Err, "--- FAIL: %s\n%s", scenario, text)
 	if err == nil {
-		drawBeside(s.c, c.Failure)
+		writeHTMLReport(s.c, c.Failure)
 		// Beside returns the path of the failure file with another extension.
 		err = outfile.Write(findings.Beside(c.Path, ".txt"), []byte(text))
 	}

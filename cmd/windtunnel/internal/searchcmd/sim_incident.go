@@ -29,7 +29,7 @@ func (s *SimCommand) chosen() ([]*scenarios.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.around, s.Scenarios = &incidentSearch{Incident: in, reached: map[string]int{}}, []string{in.ID()}
+	s.incidentState, s.Scenarios = &incidentSearch{Incident: in, reached: map[string]int{}}, []string{in.ID()}
 	scenario, err := scenarios.FromIncident(s.Incident, in.Encode())
 	return []*scenarios.Scenario{scenario}, err
 }
@@ -37,7 +37,7 @@ func (s *SimCommand) chosen() ([]*scenarios.Scenario, error) {
 // rareBranches returns the rare branches that the search can take. There are none with --incident, because they would
 // change the incident's recorded settings.
 func (s *SimCommand) rareBranches() []string {
-	if s.around != nil {
+	if s.incidentState != nil {
 		return nil
 	}
 	return scenarios.RareBranches()

@@ -17,7 +17,7 @@ type simMeasures struct {
 	CoverProfile string `name:"coverprofile" help:"Write it for go tool cover; implies --cover." placeholder:"FILE"`
 }
 
-func (m simMeasures) covers() bool { return m.Cover || m.CoverProfile != "" }
+func (m simMeasures) wantsCoverage() bool { return m.Cover || m.CoverProfile != "" }
 
 func (m simMeasures) validateMeasures() error {
 	return testGuidance{UntilQuiet: m.UntilQuiet, CoverProfile: m.CoverProfile}.validateGuidance(false)

@@ -16,10 +16,11 @@ type pictures struct {
 	Export []string `help:"Export as chrome, shiviz, jsonl or porcupine." placeholder:"FORMAT=FILE" sep:"none"`
 }
 
-func (p pictures) wanted() bool { return p.Trace != "" || len(p.Export) > 0 }
+func (p pictures) wantsFiles() bool { return p.Trace != "" || len(p.Export) > 0 }
 
-// begin returns the pictures to write after the replay. It reports an unwritable path now, before the replay starts.
-func (p pictures) begin() ([]findings.Picture, error) {
+// prepareFiles returns the pictures to write after the replay. It reports an unwritable path now, before the replay
+// starts.
+func (p pictures) prepareFiles() ([]findings.Picture, error) {
 	wanted, err := findings.Pictures(p.Trace, "--export", p.Export...)
 	for _, picture := range wanted {
 		if err := outfile.Check(picture.Path); err != nil {
@@ -29,9 +30,9 @@ func (p pictures) begin() ([]findings.Picture, error) {
 	return wanted, err
 }
 
-// draw writes the files that show a run. If the run has not failed, it writes only the export formats, and does not
-// overwrite an earlier HTML report.
-func draw(all []findings.Picture, f findings.Failure) error {
+// writePictures writes the files that show a run. If the run has not failed, it writes only the export formats, and
+// does not overwrite an earlier HTML report.
+func writePictures(all []findings.Picture, f findings.Failure) error {
 	var problems []error
 	for _, picture := range all {
 		if picture.Format == "" && f.Story.Outcome.Failure == nil {
@@ -44,8 +45,8 @@ func draw(all []findings.Picture, f findings.Failure) error {
 	return errors.Join(problems...)
 }
 
-// drawBeside writes the HTML report of a failure next to its failure file, and prints the report's path.
-func drawBeside(c *console.Console, f findings.Failure) {
+// writeHTMLReport writes the HTML report of a failure next to its failure file, and prints the report's path.
+func writeHTMLReport(c *console.Console, f findings.Failure) {
 	page, err := f.WritePage()
 	if err != nil {
 		c.Problem(err)

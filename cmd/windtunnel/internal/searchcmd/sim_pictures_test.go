@@ -19,9 +19,9 @@ import (
 // A picture is a file that shows a run: an HTML diagram, or an exported trace.
 func TestARunWithoutAHistoryCannotExportAHistory(t *testing.T) {
 	folder := t.TempDir()
-	wanted, err := pictures{Export: []string{"porcupine=" + filepath.Join(folder, "x")}}.begin()
+	wanted, err := pictures{Export: []string{"porcupine=" + filepath.Join(folder, "x")}}.prepareFiles()
 	require.NoError(t, err)
-	err = draw(wanted, findings.Failure{})
+	err = writePictures(wanted, findings.Failure{})
 	require.ErrorIs(t, err, timeline.ErrNoHistory)
 	require.ErrorContains(t, err, "export: porcupine: the run judged no history")
 	left, err := os.ReadDir(folder)
@@ -36,7 +36,7 @@ func TestCampaignWritesAnHTMLReportBesideItsFailureFile(t *testing.T) {
 		Failure: &explore.Failure{Key: "once", Message: "made up"},
 		Trace:   []trace.Event{{ID: 1, Lane: "g1", Kind: trace.Node, Text: "boot"}},
 	}}
-	drawBeside(&console.Console{Err: &said}, findings.Failure{
+	writeHTMLReport(&console.Console{Err: &said}, findings.Failure{
 		Path: path, Story: report, File: explore.File{Scenario: "everything"},
 	})
 	page := path[:len(path)-len(".json")] + ".html"

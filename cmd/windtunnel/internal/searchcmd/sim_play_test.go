@@ -21,9 +21,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// lateBy returns a scenario whose only task sleeps for a random time. It calls fail if that time is not zero, which is
-// in about half of the runs.
-func lateBy(name string, fail func(r *check.Run, by time.Duration)) explore.Scenario {
+// sleepScenario returns a scenario whose only task sleeps for a random time. It calls fail if that time is not zero,
+// which is in about half of the runs.
+func sleepScenario(name string, fail func(r *check.Run, by time.Duration)) explore.Scenario {
 	return check.Scenario(name, func(r *check.Run) {
 		by := check.Draw(r, "late by", 0, 0, 5*time.Millisecond, 30*time.Millisecond)
 		w := r.World(sim.Config{Stalls: sim.Quiet()})
@@ -37,10 +37,10 @@ func lateBy(name string, fail func(r *check.Run, by time.Duration)) explore.Scen
 	})
 }
 
-// fails and holds are arguments for lateBy: with fails a late run fails, and with holds every run passes.
+// fails and holds are arguments for sleepScenario: with fails a late run fails, and with holds every run passes.
 func fails(r *check.Run, by time.Duration) { r.Fatalf("late by %v", by) }
 
-func holds(*check.Run, time.Duration) {}
+func neverFail(*check.Run, time.Duration) {}
 
 // failsOnTwoLines counts as one bug (one cause): its two assertions have different keys, but are in one function.
 func failsOnTwoLines(r *check.Run, by time.Duration) {
@@ -59,7 +59,7 @@ func runCampaign(t *testing.T, s *SimCommand, all ...explore.Scenario) (code int
 	search := explore.Campaign{
 		Scenarios: all, Base: 5, Seeds: 60, Parallel: 2, Collect: true, Strategy: explore.Random,
 	}
-	code = c.ExitCode(s.play(c, search, map[string]explore.Demands{
+	code = c.ExitCode(s.runAndReport(c, search, map[string]explore.Demands{
 		"late": {Sometimes: []string{"nothing reaches this"}},
 	}))
 	return code, o.String(), p.String()
@@ -74,7 +74,7 @@ func filesIn(t *testing.T, folder, pattern string) []string {
 
 func TestCampaignReportsACauseOnceAndContinues(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute, Verbose: true}
-	code, out, problems := runCampaign(t, s, lateBy("late", failsOnTwoLines), lateBy("good", holds))
+	code, out, problems := runCampaign(t, s, sleepScenario("late", failsOnTwoLines), sleepScenario("good", neverFail))
 	require.Equal(t, 1, code, problems)
 	require.Equal(t, 1, strings.Count(problems, "--- FAIL: late\n"), problems)
 	require.Regexp(t, `(?m)^ *late +60 .* 0 of 1 .* 1$`, out)
@@ -99,7 +99,7 @@ func TestNewFailureIsReportedAndStoredWhileTheCampaignRuns(t *testing.T) {
 	var o, p bytes.Buffer
 	c := &console.Console{Ctx: t.Context(), Out: &o, Err: &p}
 	printed := ""
-	next := lateBy("next", holds)
+	next := sleepScenario("next", neverFail)
 	observe := func(chooser choice.Chooser, keep bool) explore.Outcome {
 		if files := filesIn(t, s.Out, "*.json"); len(files) == 1 && printed == "" {
 			printed = p.String()
@@ -110,10 +110,10 @@ func TestNewFailureIsReportedAndStoredWhileTheCampaignRuns(t *testing.T) {
 		return next.Body(chooser, keep)
 	}
 	search := explore.Campaign{
-		Scenarios: []explore.Scenario{lateBy("late", failsOnTwoLines), {Name: next.Name, Body: observe}},
+		Scenarios: []explore.Scenario{sleepScenario("late", failsOnTwoLines), {Name: next.Name, Body: observe}},
 		Base:      5, Seeds: 20, Parallel: 1, Collect: true, Strategy: explore.Random,
 	}
-	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
+	require.Equal(t, 1, c.ExitCode(s.runAndReport(c, search, nil)))
 	path := filesIn(t, s.Out, "*.json")[0]
 	require.Regexp(t, `^--- new failure: late, after \d+s
 failed: cmd/windtunnel/internal/searchcmd/sim_play_test.go:\d+, at .*
@@ -127,7 +127,7 @@ replay: windtunnel replay `+regexp.QuoteMeta(textfmt.ShellQuote(path))+"\n", pri
 	require.NoError(t, err)
 	require.Zero(t, early.ShrunkFrom)
 	s.Out = killed
-	code, _, problems := runCampaign(t, s, lateBy("late", failsOnTwoLines))
+	code, _, problems := runCampaign(t, s, sleepScenario("late", failsOnTwoLines))
 	require.Equal(t, 1, code)
 	require.NotContains(t, problems, "--- new failure")
 	require.Contains(t, problems, "--- known failure: late: ")
@@ -140,13 +140,13 @@ replay: windtunnel replay `+regexp.QuoteMeta(textfmt.ShellQuote(path))+"\n", pri
 
 func TestResumedCampaignKnowsItsCauses(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute}
-	_, _, problems := runCampaign(t, s, lateBy("late", fails))
+	_, _, problems := runCampaign(t, s, sleepScenario("late", fails))
 	require.Contains(t, problems, "--- FAIL: late\n")
 	kept := filesIn(t, s.Out, "*")
 
 	summary := filepath.Join(t.TempDir(), "summary.md")
 	s.Summary = summary
-	code, _, problems := runCampaign(t, s, lateBy("late", fails))
+	code, _, problems := runCampaign(t, s, sleepScenario("late", fails))
 	require.Equal(t, 1, code, "a known failure still fails the campaign")
 	require.NotContains(t, problems, "--- FAIL")
 	require.Contains(t, problems, "replayed "+filesIn(t, s.Out, "*.json")[0]+": "+explore.Identical.String()+"\n")
@@ -156,12 +156,12 @@ func TestResumedCampaignKnowsItsCauses(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, `### late: .* \(known, [1-9]\d* runs\)`, string(page))
 
-	code, out, problems := runCampaign(t, s, lateBy("late", holds))
+	code, out, problems := runCampaign(t, s, sleepScenario("late", neverFail))
 	require.Zero(t, code, "the bug is gone: %s", problems)
 	require.Contains(t, problems, ": "+explore.Gone.String()+"\n")
 	require.Contains(t, out, "failures: 0\n")
 
-	code, _, problems = runCampaign(t, s, lateBy("late", failsOnTwoLines))
+	code, _, problems = runCampaign(t, s, sleepScenario("late", failsOnTwoLines))
 	require.Equal(t, 1, code)
 	require.Contains(t, problems, ": "+explore.OtherFailure.String()+"\n")
 	require.Equal(t, 1, strings.Count(problems, "--- FAIL: late\n"), "another cause is new: %s", problems)
@@ -179,19 +179,19 @@ func TestATaskThatBlocksNativelyIsReportedWithItsSeed(t *testing.T) {
 		Scenarios: []explore.Scenario{blocks}, Base: 5, Seeds: 1, Parallel: 1, Collect: true, Strategy: explore.Random,
 	}
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute, Strategy: "random"}
-	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
+	require.Equal(t, 1, c.ExitCode(s.runAndReport(c, search, nil)))
 	require.Regexp(t, `(?m)^run it again: windtunnel sim blocks --seed \d+ --seeds 1 --strategy random$`, p.String())
 	require.Equal(t, []string{filepath.Join(s.Out, "report.html")}, filesIn(t, s.Out, "*.*"))
 }
 
 func TestADamagedFailureFileDoesNotTurnACampaignGreen(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute}
-	_, _, _ = runCampaign(t, s, lateBy("late", fails))
+	_, _, _ = runCampaign(t, s, sleepScenario("late", fails))
 	path := filesIn(t, s.Out, "*.json")[0]
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(path, text[:len(text)/2], 0o600))
-	code, out, problems := runCampaign(t, s, lateBy("late", holds))
+	code, out, problems := runCampaign(t, s, sleepScenario("late", neverFail))
 	require.Equal(t, 1, code)
 	require.Contains(t, problems, path)
 	require.Contains(t, out, "failures: 1\n")
@@ -200,11 +200,11 @@ func TestADamagedFailureFileDoesNotTurnACampaignGreen(t *testing.T) {
 func TestStopEarlyStopsAtTheFirstFailureThatIsNotKnown(t *testing.T) {
 	s := &SimCommand{Out: t.TempDir(), StopEarly: true}
 	runs := regexp.MustCompile(`(?m)^(\d+) runs, .* in `)
-	code, out, _ := runCampaign(t, s, lateBy("late", fails), lateBy("good", holds))
+	code, out, _ := runCampaign(t, s, sleepScenario("late", fails), sleepScenario("good", neverFail))
 	require.Equal(t, 1, code)
 	require.NotEqual(t, "120", runs.FindStringSubmatch(out)[1])
 
-	code, out, _ = runCampaign(t, s, lateBy("late", fails), lateBy("good", holds))
+	code, out, _ = runCampaign(t, s, sleepScenario("late", fails), sleepScenario("good", neverFail))
 	require.Equal(t, 1, code)
 	require.Equal(t, "120", runs.FindStringSubmatch(out)[1])
 }
@@ -214,7 +214,7 @@ func TestCampaignWritesReportsForCI(t *testing.T) {
 	s := &SimCommand{Out: folder, simReports: simReports{
 		JUnit: filepath.Join(folder, "junit.xml"), Summary: filepath.Join(folder, "summary.md"), GitHub: true,
 	}}
-	_, _, problems := runCampaign(t, s, lateBy("late", fails), lateBy("good", holds))
+	_, _, problems := runCampaign(t, s, sleepScenario("late", fails), sleepScenario("good", neverFail))
 	require.Regexp(t,
 		`(?m)^::error file=cmd/windtunnel/internal/searchcmd/sim_play_test\.go,line=\d+,title=late%3A `, problems)
 	require.Equal(t, 1, strings.Count(problems, "::error "))

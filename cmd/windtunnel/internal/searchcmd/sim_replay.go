@@ -30,11 +30,11 @@ const maxSimilar = 200
 
 // Run executes the command.
 func (r *ReplayCommand) Run(c *console.Console) error {
-	failure, err := resolve(r.Failure)
+	failure, err := resolveFailure(r.Failure)
 	switch {
 	case err != nil:
 		return exitcode.With(exitcode.Usage, err)
-	case r.point().IsSet() && (r.Explain || r.wanted()):
+	case r.stopPoint().IsSet() && (r.Explain || r.wantsFiles()):
 		return exitcode.With(exitcode.Usage, errors.New(
 			"--explain, --trace and --export need a complete run: omit --until and --break"))
 	case failure.suite != nil: // an ordinary Go test, not a simulation
@@ -43,15 +43,15 @@ func (r *ReplayCommand) Run(c *console.Console) error {
 		return r.replaySimtest(c, failure)
 	case !detector.Built && settings.IsDataRace(failure.File.Failure.Key, failure.File.Config):
 		return restartWithDetector(c)
-	case r.point().IsSet():
-		return r.stop(c, failure.File, failure.scenario.Play)
+	case r.stopPoint().IsSet():
+		return r.replayToBreakpoint(c, failure.File, failure.scenario.Play)
 	}
 	return r.replay(c, failure, check.Scenario(failure.File.Scenario, failure.scenario.Play).Body)
 }
 
 // replay runs a failure to its end and prints its report.
 func (r *ReplayCommand) replay(c *console.Console, failure resolved, body explore.Body) error {
-	wanted, err := r.begin()
+	wanted, err := r.prepareFiles()
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -67,11 +67,11 @@ func (r *ReplayCommand) replay(c *console.Console, failure resolved, body explor
 	c.Printf("%s\n", replayed.Explain(failure.File))
 	f := replayed.Failure(campaign.ReplayCommand(r.Failure))
 	if replayed.Verdict == explore.Gone {
-		if err := draw(wanted, f); err != nil {
+		if err := writePictures(wanted, f); err != nil {
 			return exitcode.With(exitcode.NotWritten, err)
 		}
 		if !replayed.Followed() { // The replay has not made all recorded choices.
-			return exitcode.With(exitcode.NotStarted, errUnfollowed)
+			return exitcode.With(exitcode.NotStarted, errReplayDiverged)
 		}
 		return nil
 	}
@@ -79,7 +79,7 @@ func (r *ReplayCommand) replay(c *console.Console, failure resolved, body explor
 		f = replayed.Explained(c.Ctx, body, f.Story.Replay)
 	}
 	c.Printf("%s", f.Story.Text())
-	return exitcode.With(exitcode.Failed, draw(wanted, f))
+	return exitcode.With(exitcode.Failed, writePictures(wanted, f))
 }
 
 // ScenariosCommand lists the scenarios.

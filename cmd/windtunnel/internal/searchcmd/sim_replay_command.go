@@ -77,11 +77,11 @@ func isUnfollowed(report string) bool {
 func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
 	engine := search.New(c.Ctx, withOutput(search.Config{Suite: failure.suite, Tree: r.tree(c)}, c))
 	defer engine.Close()
-	test, file, err := engine.Recorded(failure.File)
+	test, file, err := engine.BuildRecorded(failure.File)
 	if err != nil {
 		return exitcode.With(exitcode.NotStarted, search.ErrorIn(r.Failure, err))
 	}
-	if r.point().IsSet() {
+	if r.stopPoint().IsSet() {
 		return r.stopTest(c, file, test.Scenario(c.Ctx).Body)
 	}
 	failure.File = file
@@ -89,21 +89,21 @@ func (r *ReplayCommand) replayTest(c *console.Console, failure resolved) error {
 	if err := r.replay(c, failure, body); err != nil {
 		return err
 	}
-	if err := replayDoubt(*aside); err != nil {
+	if err := inconclusiveReplay(*aside); err != nil {
 		return exitcode.With(exitcode.NotStarted, err)
 	}
 	return nil
 }
 
-// errUnfollowed means that a replay has passed, but has diverged from the recorded run.
-var errUnfollowed = errors.New("the replay has no verdict; to confirm a fix, use windtunnel verify")
+// errReplayDiverged means that a replay has passed, but has diverged from the recorded run.
+var errReplayDiverged = errors.New("the replay has no verdict; to confirm a fix, use windtunnel verify")
 
-// replayDoubt is called when a replay has not reproduced its failure. aside has the runs that were set aside. It
+// inconclusiveReplay is called when a replay has not reproduced its failure. aside has the runs that were set aside. It
 // returns an error if the replay is inconclusive, for example because the test skipped itself, and nil if the replay
 // counts as a pass.
-func replayDoubt(aside account.Account) error {
+func inconclusiveReplay(aside account.Account) error {
 	// Other failures beside the replay cast no doubt on it: a replay checks only for its own failure.
-	doubt := aside.Confirm(account.NearReplay).Doubts()
+	doubt := aside.CountAsFailed(account.NearReplay).Doubts()
 	if aside.Count(account.Skipped) > 0 {
 		doubt = "the test skips itself"
 	} else if doubt == "" {
@@ -128,7 +128,7 @@ func (r *ReplayCommand) simtestArgs(location, test string) []string {
 	if r.Break != "" {
 		args = append(args, "-sim.break="+r.Break)
 	}
-	if r.point().IsSet() {
+	if r.stopPoint().IsSet() {
 		args = append(args, "-v") // a test that does not fail prints nothing otherwise
 	}
 	if r.Explain {

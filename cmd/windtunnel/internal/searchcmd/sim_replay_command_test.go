@@ -47,8 +47,8 @@ func TestAStoppedTestShowsWhereItsGoroutinesAre(t *testing.T) {
 
 // A replay that was set aside is a pass if only a nearby schedule has failed (NearReplay), and otherwise an error.
 func TestAReplayThatSkipsOrMayHaveFailedIsNoPass(t *testing.T) {
-	// OfAside returns the account of a number of runs that were all set aside for one reason.
-	require.NoError(t, replayDoubt(account.OfAside(account.NearReplay, 1)))
-	require.ErrorContains(t, replayDoubt(account.OfAside(account.Skipped, 1)), "skips itself")
-	require.ErrorContains(t, replayDoubt(account.OfAside(account.NotRepeated, 1)), "did not fail again")
+	// OfSetAside returns the account of a number of runs that were all set aside for one reason.
+	require.NoError(t, inconclusiveReplay(account.OfSetAside(account.NearReplay, 1)))
+	require.ErrorContains(t, inconclusiveReplay(account.OfSetAside(account.Skipped, 1)), "skips itself")
+	require.ErrorContains(t, inconclusiveReplay(account.OfSetAside(account.NotRepeated, 1)), "did not fail again")
 }

@@ -13,12 +13,12 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-func (r *ReplayCommand) point() stop.Point { return stop.Point{Step: r.Until, Text: r.Break} }
+func (r *ReplayCommand) stopPoint() stop.Point { return stop.Point{Step: r.Until, Text: r.Break} }
 
-// stop replays a failure up to a step or an event and prints the state of the World there. If the run ends before that
-// point, it prints how the run has ended.
-func (r *ReplayCommand) stop(c *console.Console, file explore.File, play func(*check.Run)) error {
-	text, failed := r.point().Replay(file, play)
+// replayToBreakpoint replays a failure up to a step or an event and prints the state of the World there. If the run
+// ends before that point, it prints how the run has ended.
+func (r *ReplayCommand) replayToBreakpoint(c *console.Console, file explore.File, play func(*check.Run)) error {
+	text, failed := r.stopPoint().Replay(file, play)
 	c.Printf("%s", text)
 	if failed {
 		return exitcode.With(exitcode.Failed, nil)

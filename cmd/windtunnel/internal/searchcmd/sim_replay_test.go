@@ -36,7 +36,7 @@ func TestCampaignWritesAndPrintsTheShrunkFailure(t *testing.T) {
 	var out, problems bytes.Buffer
 	s := &SimCommand{Out: t.TempDir(), Shrink: time.Minute}
 	c := &console.Console{Ctx: context.Background(), Out: &out, Err: &problems}
-	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
+	require.Equal(t, 1, c.ExitCode(s.runAndReport(c, search, nil)))
 	require.Contains(t, problems.String(), " choices matters; ")
 	require.Regexp(t, `\+1\.000s  n1/read  is delayed by 10ms\n`, problems.String())
 
@@ -53,7 +53,7 @@ func TestCampaignWritesAndPrintsTheShrunkFailure(t *testing.T) {
 
 	s.Shrink = 0
 	s.Out = t.TempDir()
-	require.Equal(t, 1, c.ExitCode(s.play(c, search, nil)))
+	require.Equal(t, 1, c.ExitCode(s.runAndReport(c, search, nil)))
 	require.Contains(t, problems.String(), " choices were not the default\n")
 }
 
@@ -63,7 +63,7 @@ func TestAReplayWithABreakpointFailsOnlyBeforeTheBreakpoint(t *testing.T) {
 	stop := func(text string) (out bytes.Buffer, code int) {
 		c := &console.Console{Ctx: context.Background(), Out: &out, Err: &out}
 		r := ReplayCommand{Break: text}
-		return out, c.ExitCode(r.stop(c, file, lateReader))
+		return out, c.ExitCode(r.replayToBreakpoint(c, file, lateReader))
 	}
 	_, code := stop("never")
 	require.Equal(t, 1, code)

@@ -22,8 +22,8 @@ type simReports struct {
 	GitHub  bool   `name:"github" help:"Also print failures as GitHub annotations."`
 }
 
-// writable returns an error if the reports, or failure files in the folder failures, certainly cannot be written.
-func (r simReports) writable(failures string) error {
+// checkWritable returns an error if the reports, or failure files in the folder failures, certainly cannot be written.
+func (r simReports) checkWritable(failures string) error {
 	folder := failures
 	for parent := filepath.Dir(folder); parent != folder; parent = filepath.Dir(folder) {
 		if _, err := os.Stat(folder); !errors.Is(err, fs.ErrNotExist) {
@@ -56,7 +56,7 @@ func writeReport(path string, write func(io.Writer) error) error {
 	if path == "" {
 		return nil
 	}
-	if err := outfile.Fill(path, write); err != nil {
+	if err := outfile.WriteWith(path, write); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	return nil

@@ -59,9 +59,9 @@ type TestCommand struct {
 	testGuidance
 	simReports
 
-	suite    search.Suite  // set by RacesCommand; Go tests otherwise
-	overtime bool          // shrinking may exceed its time until it has had a minimum of runs
-	maxFor   time.Duration // if set, the search may exceed For up to this time, to give each test its turn
+	suite            search.Suite  // set by RacesCommand; Go tests otherwise
+	shrinkMayOverrun bool          // shrinking may exceed its time until it has had a minimum of runs
+	maxSearchTime    time.Duration // if set, the search may exceed For up to this time, to give each test its turn
 }
 
 // Help returns what --help prints besides the flags.
@@ -101,7 +101,7 @@ func (t *TestCommand) Run(c *console.Console) error {
 	if t.Replay == "" {
 		return t.search(c, base)
 	}
-	failure, err := resolve(t.Replay)
+	failure, err := resolveFailure(t.Replay)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
@@ -114,10 +114,10 @@ func (t *TestCommand) Run(c *console.Console) error {
 	defer engine.Close()
 	result, err := engine.Replay(failure.Kept, t.Packages)
 	if err == nil {
-		err = replayDoubt(result.Other) // Other has the runs that belong to no single test.
+		err = inconclusiveReplay(result.Other) // Other has the runs that belong to no single test.
 	}
 	if err == nil && result.Unfollowed { // The replay has passed, but its file no longer fits the code.
-		err = errUnfollowed
+		err = errReplayDiverged
 	}
 	if err == nil && len(result.Findings) > 0 && result.Findings[0].Note != "" {
 		err = fmt.Errorf("the replay has no verdict: %s", result.Findings[0].Note)
@@ -162,10 +162,10 @@ func (t *TestCommand) config(c *console.Console, base uint64) search.Config {
 	config := withOutput(search.Config{
 		Pattern: t.Pattern, Without: t.Without, Changed: t.Changed, Tags: t.Tags, Args: t.Args, BuildFlags: t.Build,
 		Race: t.Race, Short: t.Short, Outside: t.Outside, Leaks: t.Leaks, Debug: t.Debug, DebugNode: t.Node,
-		With: t.with(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
-		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidance(),
-		Failures: t.Failures, Overtime: t.overtime, MinSearched: t.MinDone, SuiteOf: typesearch.SuiteOf,
-		Verbose: t.Verbose, Tree: t.tree(c), MaxFor: t.maxFor,
+		With: t.serverConfig(), Suite: t.suite, Base: base, Resume: t.Seed == 0 && t.SeedOf == "",
+		For: t.For, Seeds: t.Seeds, Parallel: t.Parallel, Shrink: t.Shrink, Guidance: t.guidanceFlags(),
+		Failures: t.Failures, Overtime: t.shrinkMayOverrun, MinSearched: t.MinDone, SuiteOf: typesearch.SuiteOf,
+		Verbose: t.Verbose, Tree: t.tree(c), MaxFor: t.maxSearchTime,
 	}, c)
 	if t.JSON {
 		config.Out = config.Err
@@ -241,16 +241,16 @@ func (t *TestCommand) validate() error {
 			return exitcode.With(exitcode.Usage, fmt.Errorf("%s: %w", pattern.flag, err))
 		}
 	}
-	if t.suite == nil && t.Replay == "" && t.with().HasSQLite() {
+	if t.suite == nil && t.Replay == "" && t.serverConfig().HasSQLite() {
 		return errors.New("--with sqlite is only for windtunnel races: tests use SQLite without a flag")
 	}
 	if err := cmp.Or(t.validateGuidance(t.Replay != ""), t.validateServers(t.Outside)); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
-	if err := gotest.CheckFailures(cmp.Or(t.Failures, gotest.DefaultFailures)); err != nil {
+	if err := gotest.CheckFailureFolder(cmp.Or(t.Failures, gotest.DefaultFailures)); err != nil {
 		return exitcode.With(exitcode.Usage, fmt.Errorf("--failures: %w", err))
 	}
-	if t.Types && (t.Flaky != "" || t.Outside || t.with().IsSet()) {
+	if t.Types && (t.Flaky != "" || t.Outside || t.serverConfig().IsSet()) {
 		return exitcode.With(exitcode.Usage, errors.New("--types cannot be combined with --flaky, --outside or --with"))
 	}
 	if t.NoLoop && t.Flaky == "" {
@@ -264,7 +264,7 @@ func (t *TestCommand) validate() error {
 			return exitcode.With(exitcode.NotStarted, err)
 		}
 	}
-	if err := cmp.Or(checkShard(t.Shard, t.Seed, t.SeedOf), t.writable(cmp.Or(t.Out, "."))); err != nil {
+	if err := cmp.Or(checkShard(t.Shard, t.Seed, t.SeedOf), t.checkWritable(cmp.Or(t.Out, "."))); err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 
 // searchFlaky reproduces the failures of the tests that --flaky names.
 func (t *TestCommand) searchFlaky(c *console.Console, base uint64) error {
-	if t.Pattern != "." || t.Replay+t.Changed+t.Out != "" || t.Shard.Count() > 1 || t.guidance().Cover {
+	if t.Pattern != "." || t.Replay+t.Changed+t.Out != "" || t.Shard.Count() > 1 || t.guidanceFlags().Cover {
 		return exitcode.With(exitcode.Usage, errors.New("--flaky selects its tests and searches them several times, "+
 			"so it cannot be combined with --run, --replay, --changed-since, --out, --shard or --cover"))
 	}

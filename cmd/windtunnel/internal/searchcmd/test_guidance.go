@@ -16,7 +16,7 @@ type testGuidance struct {
 	CoverProfile string `name:"coverprofile" help:"Write it for go tool cover; implies --cover." placeholder:"FILE"`
 }
 
-func (t testGuidance) guidance() search.Guidance {
+func (t testGuidance) guidanceFlags() search.Guidance {
 	return search.Guidance{
 		LongDelays: t.LongDelays, UntilQuiet: t.UntilQuiet,
 		Cover: t.Cover || t.CoverProfile != "", CoverProfile: t.CoverProfile,
@@ -27,7 +27,7 @@ func (t testGuidance) validateGuidance(replays bool) error {
 	switch {
 	case t.UntilQuiet < 0:
 		return fmt.Errorf("--until-quiet is %d, must be a number of runs", t.UntilQuiet)
-	case replays && t.guidance().Cover:
+	case replays && t.guidanceFlags().Cover:
 		return errors.New("--cover and --coverprofile measure a search, not --replay")
 	case t.CoverProfile == "":
 		return nil

@@ -92,7 +92,7 @@ func (a *Accounting) Fields(c *wire.Coder) {
 		c.Fail(err.Error())
 		return
 	}
-	a.collector, a.Totals.earlier = restored, merges
+	a.collector, a.Totals.restoredMerges = restored, merges
 	restored.Publish(&a.Totals.shared)
 }
 

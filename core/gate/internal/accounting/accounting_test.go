@@ -58,7 +58,7 @@ func entry(n uint64, k int64) stats.Entry {
 }
 
 func (b *rig) apply(now stats.Time, entries ...stats.Entry) []protocol.Mark {
-	b.Heard("dc", now)
+	b.NoteContact("dc", now)
 	return b.Apply([]Report{{source, entries}}, 1, now)
 }
 
@@ -108,7 +108,7 @@ func TestAWindowClosesEarlyOnlyWhenAllLiveDatacentersHaveCompletedIt(t *testing.
 	// The cases are the two ways in which a second datacenter, "far", becomes live.
 	for name, hear := range map[string]func(b *rig){
 		"it has an attempt opened": func(b *rig) { require.NoError(t, b.Open(streamIn("far"), shard, start, 0)) },
-		"it relays":                func(b *rig) { b.Heard("far", start) },
+		"it relays":                func(b *rig) { b.NoteContact("far", start) },
 	} {
 		b := newRig(t)
 		hear(b)

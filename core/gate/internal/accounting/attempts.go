@@ -88,7 +88,7 @@ func (a *Accounting) Open(stream stats.Stream, shard protocol.Shard, now stats.T
 	if err := a.collector.Open(stream, source, a.clock.at(now)); err != nil {
 		return err
 	}
-	a.Heard(stream.Datacenter, now)
+	a.NoteContact(stream.Datacenter, now)
 	if i, found := a.openings.search(stream); !found {
 		followed := stats.Followed{Changes: uint32(len(shard.Plan.Changes))}
 		a.openings = slices.Insert(a.openings, i, opening{stream, shard.Plan, now, from, shard.Cores, followed, 0})
@@ -189,7 +189,7 @@ func (a *Accounting) Close(
 	if err != nil || before.Closed {
 		return closing, false, err
 	}
-	a.config.Note(fact.StreamClosed{Stream: stream, At: closing.Last, Why: why, HandedOver: handover.IsReason(why)})
+	a.config.Note(fact.StreamClosed{Stream: stream, At: closing.Last, Why: why, HandedOver: handover.IsHandoverReason(why)})
 	if !closing.Final {
 		i, _ := a.losses.search(stream)
 		a.losses = slices.Insert(a.losses, i, loss{stream: stream, at: now, why: why})

@@ -16,8 +16,9 @@ func (a *Accounting) Change(workflow string, changes []load.Change) {
 	}
 }
 
-// follow records how many plan changes a worker has confirmed, as reported in an entry that the gate has counted.
-func (a *Accounting) follow(e *stats.Entry) {
+// recordFollowedChange records how many plan changes a worker has confirmed, as reported in an entry that the gate has
+// counted.
+func (a *Accounting) recordFollowedChange(e *stats.Entry) {
 	if e.Followed.Changes == 0 {
 		return
 	}

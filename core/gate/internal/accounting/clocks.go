@@ -58,9 +58,9 @@ func (a *Accounting) Synchronize(sent, now stats.Time) {
 	c.state = confirmed
 }
 
-// Behind returns how far the clock of the job's workers is behind the job's own clock. known is false after a restart,
-// until a manager has reported.
-func (a *Accounting) Behind() (behind time.Duration, known bool) {
+// WorkerClockLag returns how far the clock of the job's workers is behind the job's own clock. known is false after a
+// restart, until a manager has reported.
+func (a *Accounting) WorkerClockLag() (behind time.Duration, known bool) {
 	if a.clock.state == resumed {
 		return 0, false
 	}

@@ -13,8 +13,8 @@ type Report struct {
 	Entries []stats.Entry
 }
 
-// Heard records that a datacenter's relays of entries currently reach the gate without a delay.
-func (a *Accounting) Heard(datacenter string, now stats.Time) {
+// NoteContact records that a datacenter's relays of entries currently reach the gate without a delay.
+func (a *Accounting) NoteContact(datacenter string, now stats.Time) {
 	a.collector.Heard(datacenter, a.clock.at(now))
 }
 
@@ -30,8 +30,8 @@ func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (mark
 			receipt := a.collector.Apply(e, report.Source, a.clock.at(now))
 			a.noteReceipt(e, receipt)
 			if receipt.Result.Taken() {
-				a.follow(e)
-				a.followUsers(e)
+				a.recordFollowedChange(e)
+				a.recordUserProgress(e)
 				a.recordBegin(e)
 				a.recordClock(e, report.Source.Worker)
 				taken = append(taken, e)

@@ -16,12 +16,12 @@ import (
 type Totals struct {
 	shared stats.Shared // the cumulative counts of each stream
 	// The number of merges into shared before the job was restored from the ledger.
-	earlier  uint64
-	measured atomic.Pointer[measured.Totals] // the totals after the warm-up; see Accounting.measured
+	restoredMerges uint64
+	measured       atomic.Pointer[measured.Totals] // the totals after the warm-up; see Accounting.measured
 }
 
 // merges returns the number of all merges of the job up to a snapshot. It serves as the version of a status.
-func (t *Totals) merges(s *stats.Snapshot) uint64 { return t.earlier + s.Merges() }
+func (t *Totals) merges(s *stats.Snapshot) uint64 { return t.restoredMerges + s.Merges() }
 
 // Counts returns the sum over all attempts.
 func (t *Totals) Counts() stats.Counts { return t.shared.Snapshot().Total() }

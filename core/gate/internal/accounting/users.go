@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// followUsers records the progress of an attempt's simulated users, as an applied entry reports it. An opening is the
-// gate's record of an attempt, and a plan is Closed if it has users in place of a rate.
-func (a *Accounting) followUsers(e *stats.Entry) {
+// recordUserProgress records the progress of an attempt's simulated users, as an applied entry reports it. An opening
+// is the gate's record of an attempt, and a plan is Closed if it has users in place of a rate.
+func (a *Accounting) recordUserProgress(e *stats.Entry) {
 	i, found := a.openings.search(e.Stream)
 	if !found || !a.openings[i].plan.Closed {
 		return

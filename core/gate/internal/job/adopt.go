@@ -26,7 +26,7 @@ func (e ManagerReplaced) apply(j *Job) {
 	}
 	j.refreshWhole() // sets x.whole for each share whose result and entries have all arrived
 	for _, x := range j.shares {
-		if x.datacenter == e.Datacenter && x.split != nil && x.refused == "" && !x.whole {
+		if x.datacenter == e.Datacenter && x.split != nil && x.whyRefused == "" && !x.whole {
 			x.manager = manager.Incarnation
 			adopt.Shares = append(adopt.Shares, j.adoptedShare(x))
 		}
@@ -42,7 +42,7 @@ func (e ManagerReplaced) apply(j *Job) {
 	if j.stage >= Stopping { // the previous manager may have been told that the job ends, but that is lost
 		call.Requests = append(call.Requests, j.endRequest(cmp.Or(j.ending.state, j.state)))
 	}
-	j.promise(call)
+	j.callAfterCommit(call)
 }
 
 // splitAdoption distributes the shares of a job over as many requests as they need. Each request has at least one
@@ -94,7 +94,7 @@ func attemptOf(a stats.Account) protocol.Attempt {
 func (j *Job) readClock(datacenter string) jobclock.Reading {
 	clock := j.now.Clock
 	// After a restart of the gate, it is unknown how far the workers' clock is behind, so use the last known offset.
-	if _, known := j.accounting.Behind(); !known {
+	if _, known := j.accounting.WorkerClockLag(); !known {
 		clock = clock.Add(-j.skew) // the deadline has the same correction
 	}
 	// Reading converts the job's clock to the clock by which managers number windows.

@@ -32,7 +32,7 @@ func (j *Job) cancel(reason string) {
 	accepted := j.takeCancel(cmp.Or(reason, "by its client"))
 	var unstored error
 	if accepted {
-		unstored = j.unconfirmed("the load of job %s is being stopped, but its cancellation is not stored")
+		unstored = j.unstoredError("the load of job %s is being stopped, but its cancellation is not stored")
 	}
 	if j.effects.Refusal != nil {
 		j.effects.Refusal = cmp.Or(unstored, j.effects.Refusal)
@@ -98,13 +98,13 @@ func (j *Job) stopUnstored() {
 	stopped := j.ending.state != protocol.JobUnknown
 	// A share is involved if its manager may have allocated cores, and whole if all its results have arrived.
 	for _, datacenter := range j.datacenters(func(x *share) bool { return x.involved && (stopped || !x.whole) }) {
-		if j.stoppedBy == nil {
-			j.stoppedBy = map[string]uint64{}
+		if j.stopSentTo == nil {
+			j.stopSentTo = map[string]uint64{}
 			j.config.Note(fact.StoppedUnsaved{Job: j.id})
 		}
 		manager := j.now.Managers[datacenter].Incarnation
-		if earlier, found := j.stoppedBy[datacenter]; !found || earlier != manager {
-			j.stoppedBy[datacenter] = manager
+		if earlier, found := j.stopSentTo[datacenter]; !found || earlier != manager {
+			j.stopSentTo[datacenter] = manager
 			j.effects.Stops = append(j.effects.Stops, Call{
 				Name: "stop", Datacenter: datacenter,
 				Requests: []Message{j.endRequest(cmp.Or(j.ending.state, j.state))},

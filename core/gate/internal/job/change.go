@@ -24,7 +24,7 @@ func (e Change) apply(j *Job) {
 	// cannotPromise returns an error if no request can get a response now, because the ledger cannot be written.
 	switch refusal := j.cannotPromise(); {
 	case refusal != nil && isRetry:
-		j.effects.Refusal = j.unconfirmed("the change of job %s is accepted, but may not be stored")
+		j.effects.Refusal = j.unstoredError("the change of job %s is accepted, but may not be stored")
 	case refusal != nil:
 		j.effects.Refusal = refusal
 	case isRetry:
@@ -44,7 +44,7 @@ func (j *Job) madeBy(key uint64) (made []protocol.WorkflowChange, accepted bool)
 // change changes the plans of all workflows that a request names. If one plan cannot be changed, it changes no plan.
 func (j *Job) change(e Change) (*protocol.Changed, error) {
 	// Behind is how far the workers' clock is behind the job's clock. After a restart, it is unknown until a report.
-	if _, known := j.accounting.Behind(); !known && j.stage == Active && j.isRunning() {
+	if _, known := j.accounting.WorkerClockLag(); !known && j.stage == Active && j.isRunning() {
 		return nil, rpc.Errorf(rpc.Busy, "no worker of job %s has reported to this gate yet", j.id)
 	}
 	workflows, err := j.toChange(e.Change)
@@ -72,8 +72,8 @@ func (j *Job) change(e Change) (*protocol.Changed, error) {
 		}
 	}
 	j.changes = changes
-	j.pause.take(e.Change)
-	j.linkChanges()
+	j.pause.applyChange(e.Change)
+	j.applyChangesToPlans()
 	for i, w := range workflows {
 		j.config.Note(fact.PlanChanged{Job: j.id, Workflow: w.spec.Name, Change: made[i].Change})
 		j.sendOpens(w) // repeats the calls that have opened the workflow's shares, now with the changed plan
@@ -185,8 +185,8 @@ func (j *Job) checkChange(w *workflow, c load.Change) error {
 	return nil
 }
 
-// linkChanges gives the job's changes to the plans of its workflows and shares, and of its attempts.
-func (j *Job) linkChanges() {
+// applyChangesToPlans gives the job's changes to the plans of its workflows and shares, and of its attempts.
+func (j *Job) applyChangesToPlans() {
 	j.spec = withChanges(j.spec, j.changes)
 	for i, w := range j.all() {
 		w.spec = &j.spec.Workflows[i]

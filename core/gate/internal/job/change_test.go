@@ -29,18 +29,20 @@ func changeEvent(in protocol.Change, key uint64) Change {
 	return Change{&in, func(*protocol.JobSpec) error { return nil }}
 }
 
-// set requests a change under a new key. A rig is a job under test with its ledger; see rig_test.go.
-func (b *rig) set(in protocol.Change) error { return b.step(changeEvent(in, uint64(len(b.done)))).Err }
+// requestChange requests a change under a new key. A rig is a job under test with its ledger; see rig_test.go.
+func (b *rig) requestChange(in protocol.Change) error {
+	return b.step(changeEvent(in, uint64(len(b.allEffects)))).Err
+}
 
-// accountingOf returns the counts of planned and executed arrivals that the job's result would have now.
-func (b *rig) accountingOf() stats.Line {
+// resultCounts returns the counts of planned and executed arrivals that the job's result would have now.
+func (b *rig) resultCounts() stats.Line {
 	var r protocol.JobResult
 	b.accounting.CountJob(&r, b.plans())
 	return r.Books.Sum // Books compares the planned arrivals with the counted ones
 }
 
 func TestChangeIsIdempotentAndSurvivesAGateRestart(t *testing.T) {
-	b := running(t, longer)
+	b := runningJob(t, longer)
 	b.wait(9 * time.Second)
 	want := []load.Change{{At: 10 * time.Second, Rate: load.PerSecond(20)}}
 	first := b.step(changeEvent(faster, 7))
@@ -49,11 +51,11 @@ func TestChangeIsIdempotentAndSurvivesAGateRestart(t *testing.T) {
 
 	b.wait(time.Second)
 	b.restart()
-	require.Equal(t, want, b.done[len(b.done)-1].Calls[0].Requests[0].Body.(*protocol.Open).Changes)
+	require.Equal(t, want, b.allEffects[len(b.allEffects)-1].Calls[0].Requests[0].Body.(*protocol.Open).Changes)
 	require.Equal(t, first.Answer.Body, b.step(changeEvent(faster, 7)).Answer.Body)
 	adopt := b.step(ManagerReplaced{"dc"}).Calls[0].Requests[0].Body.(*protocol.Adopt)
 	require.Equal(t, want, adopt.Shares[0].Workflow.Plan.Changes)
-	require.EqualValues(t, 700, b.accountingOf().Planned)
+	require.EqualValues(t, 700, b.resultCounts().Planned)
 }
 
 // A definite refusal tells the client that its request has had no effect. While the ledger fails, only requests for
@@ -65,7 +67,7 @@ func TestARequestThatHasHadItsEffectGetsNoDefiniteRefusal(t *testing.T) {
 		return code.Definite()
 	}
 	for _, in := range []protocol.Change{faster, pause} {
-		b := running(t, longer)
+		b := runningJob(t, longer)
 		first := b.step(changeEvent(in, 7))
 		b.world.Failure = errFull
 		require.False(t, isDefinite(b, changeEvent(in, 7)), "the change waits for the ledger")
@@ -94,9 +96,9 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 		"later has not started":   {plan: second, change: protocol.Change{Workflow: "later", Action: load.Pause}},
 		"rate.count":              {change: protocol.Change{Rate: load.PerSecond(0)}},
 		"wf: not paused":          {change: resume},
-		"wf: paused already":      {prepare: func(b *rig) { _ = b.set(pause) }, change: pause},
+		"wf: paused already":      {prepare: func(b *rig) { _ = b.requestChange(pause) }, change: pause},
 		"has load left":           {prepare: func(b *rig) { b.wait(39 * time.Second) }, change: pause},
-		"only a job that runs":    {prepare: func(b *rig) { b.settle(Request{&protocol.Cancel{}}) }, change: pause},
+		"only a job that runs":    {prepare: func(b *rig) { b.stepAndTick(Request{&protocol.Cancel{}}) }, change: pause},
 		"it has 3 users": {change: faster, plan: func(p *Plan) {
 			p.Spec.Workflows[0].Plan = load.WithUsers(load.Stage{From: 3, To: 3, For: time.Minute})
 		}},
@@ -109,11 +111,11 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 		}},
 		"it was changed 100 times": {change: faster, prepare: func(b *rig) {
 			for range load.MaxChanges {
-				_ = b.set(faster)
+				_ = b.requestChange(faster)
 			}
 		}},
 	} {
-		b := running(t, func(p *Plan) {
+		b := runningJob(t, func(p *Plan) {
 			longer(p)
 			if c.plan != nil {
 				c.plan(p)
@@ -123,11 +125,11 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 			c.prepare(b)
 		}
 		before := b.status().Changes
-		require.ErrorContains(t, b.set(c.change), want)
+		require.ErrorContains(t, b.requestChange(c.change), want)
 		require.Equal(t, before, b.status().Changes)
 	}
 
-	b, tooMuch := running(t, longer), errors.New("too much")
+	b, tooMuch := runningJob(t, longer), errors.New("too much")
 	e := changeEvent(faster, 1)
 	e.Admit = func(*protocol.JobSpec) error { return tooMuch }
 	require.ErrorIs(t, b.step(e).Err, tooMuch)
@@ -143,11 +145,11 @@ func TestAWorkflowWithoutRequestsLeftDoesNotBlockThePauseOfOthers(t *testing.T) 
 		p.Spec.Workflows = append(p.Spec.Workflows, rare)
 	})
 	for _, share := range b.starts[0].Shares {
-		b.settle(Turn{share}, b.splitOf(share)) // The gate dispatches the share, and the manager splits it.
+		b.stepAndTick(Turn{share}, b.splitOf(share)) // The gate dispatches the share, and the manager splits it.
 	}
-	require.ErrorContains(t, b.set(protocol.Change{Workflow: "rare", Action: load.Pause}), "no request of it left")
-	require.NoError(t, b.set(pause))
-	require.NoError(t, b.set(resume))
+	require.ErrorContains(t, b.requestChange(protocol.Change{Workflow: "rare", Action: load.Pause}), "no request of it left")
+	require.NoError(t, b.requestChange(pause))
+	require.NoError(t, b.requestChange(resume))
 	require.Len(t, b.status().Changes, 2)
 	require.Empty(t, protocol.ChangesOf(b.status().Changes, "rare"))
 }
@@ -162,33 +164,33 @@ func TestAWorkerThatHasNotConfirmedAPauseMayHaveContinued(t *testing.T) {
 		{stats.Followed{Changes: 1, From: 91}, 0, 99},
 		{stats.Followed{Changes: 1, From: 130}, 30, 129}, // the worker has learned of the pause late
 	} {
-		b := running(t, longer)
+		b := runningJob(t, longer)
 		b.wait(9 * time.Second)
-		require.NoError(t, b.set(pause))
+		require.NoError(t, b.requestChange(pause))
 		b.wait(11 * time.Second)
-		entry := b.entry(false)
+		entry := b.nextEntry(false)
 		entry.Reports[0].Entries[0].Followed = c.followed
-		b.settle(entry)
-		open := b.accountingOf()
+		b.stepAndTick(entry)
+		open := b.resultCounts()
 		require.GreaterOrEqual(t, open.Missing, c.unknown)
 
-		b.settle(Request{b.closing()})
-		require.GreaterOrEqual(t, b.accountingOf().Unknown, c.unknown)
+		b.stepAndTick(Request{b.closeRequest()})
+		require.GreaterOrEqual(t, b.resultCounts().Unknown, c.unknown)
 		// The manager asks for a successor. Ahead in the response is the number of arrivals that earlier attempts may
 		// have sent beyond the plan.
 		next := b.step(Request{b.successor()}).Answer.Body.(*protocol.NextOpened)
 		require.Equal(t, c.ahead, next.Ahead, "the successor waits for the end of the pause")
 		require.True(t, next.Plan.Paused())
-		require.Equal(t, 100+c.ahead, b.accountingOf().Planned)
-		require.Equal(t, c.unknown, b.accountingOf().Unknown)
+		require.Equal(t, 100+c.ahead, b.resultCounts().Planned)
+		require.Equal(t, c.unknown, b.resultCounts().Unknown)
 	}
 }
 
 func TestLoadOfAChangeThatAWorkerNeverReceivedCountsAsNotRun(t *testing.T) {
-	b := running(t, longer)
-	require.NoError(t, b.set(faster))
-	b.settle(b.entry(true))
-	require.EqualValues(t, 789, b.accountingOf().NotRun)
+	b := runningJob(t, longer)
+	require.NoError(t, b.requestChange(faster))
+	b.stepAndTick(b.nextEntry(true))
+	require.EqualValues(t, 789, b.resultCounts().NotRun)
 }
 
 func TestAPausedWorkflowIsNotStuck(t *testing.T) {
@@ -196,15 +198,15 @@ func TestAPausedWorkflowIsNotStuck(t *testing.T) {
 		{Rate: load.PerSecond(10), Duration: 40 * time.Second},
 		load.WithUsers(load.Stage{From: 3, To: 3, For: 40 * time.Second}),
 	} {
-		b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan, p.Spec.Stuck = plan, 5*time.Second })
-		require.NoError(t, b.set(pause))
+		b := runningJob(t, func(p *Plan) { p.Spec.Workflows[0].Plan, p.Spec.Stuck = plan, 5*time.Second })
+		require.NoError(t, b.requestChange(pause))
 		for range 10 {
 			b.wait(time.Second / 5)
-			entry := b.entry(false)
-			b.settle(entry)
+			entry := b.nextEntry(false)
+			b.stepAndTick(entry)
 		}
 		b.wait(20 * time.Second)
-		require.NoError(t, b.set(resume))
+		require.NoError(t, b.requestChange(resume))
 		b.wait(3 * time.Second)
 		require.Equal(t, protocol.JobRunning, b.state)
 		b.wait(10 * time.Second)

@@ -12,9 +12,9 @@ import (
 // manager has relayed. The two clocks may differ after a gate has restored the job from the ledger, because the gate
 // then estimates its downtime from its wall clock. j.skew is the difference that was last applied to the deadline.
 func (j *Job) synchronize(e Entries) {
-	_, wasKnown := j.accounting.Behind()
+	_, wasKnown := j.accounting.WorkerClockLag()
 	j.accounting.Synchronize(e.Sent, j.now.Time)
-	behind, _ := j.accounting.Behind()
+	behind, _ := j.accounting.WorkerClockLag()
 	for _, w := range j.all() {
 		if !wasKnown && w.openedAt > j.restoredAt { // This gate opened the workflow before it knew the clock offset.
 			w.openedBehind = behind
@@ -52,7 +52,7 @@ func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 	j.skew = behind
 	// j.lag is the time that the job's clock has missed, as during a suspension. Use the smaller of its two estimates,
 	// from the workers' clock and from the wall clock: either may be wrong.
-	j.lag = max(j.lag, min(-behind, j.now.Wall.Sub(j.now.Time)))
+	j.missedAge = max(j.missedAge, min(-behind, j.now.Wall.Sub(j.now.Time)))
 	if d := &j.countdown; d.runs && d.since <= until {
 		d.since = min(d.since.Add(change), j.now.Time)
 	}
@@ -64,7 +64,7 @@ func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 // unconfirmedTime returns how much of a restored job's elapsed time is only an estimate from the wall clock of its
 // gate, which no worker has confirmed.
 func (j *Job) unconfirmedTime() time.Duration {
-	if _, known := j.accounting.Behind(); known {
+	if _, known := j.accounting.WorkerClockLag(); known {
 		return 0
 	}
 	return max(j.accounting.BehindAtMost()-j.skew, 0)
@@ -89,7 +89,7 @@ func (j *Job) loadEndedBy(w *workflow) stats.Time {
 
 // planStart returns when the plan of an opened workflow began, by the job's clock as it runs at this gate.
 func (j *Job) planStart(w *workflow) stats.Time {
-	behind, known := j.accounting.Behind()
+	behind, known := j.accounting.WorkerClockLag()
 	if !known {
 		return w.openedAt
 	}
@@ -105,7 +105,7 @@ func (j *Job) awaitsClockUntil() stats.Time {
 	if j.restoredAt == 0 || j.stage != Active || !j.countdown.runs {
 		return 0
 	}
-	if _, known := j.accounting.Behind(); known {
+	if _, known := j.accounting.WorkerClockLag(); known {
 		return 0
 	}
 	return j.restoredAt.Add(min(maxClockWait, j.spec.ResultWait))

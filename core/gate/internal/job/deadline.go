@@ -56,7 +56,7 @@ func (j *Job) left() time.Duration {
 }
 
 // age returns how long ago the job was accepted.
-func (j *Job) age(at stats.Time) time.Duration { return at.Sub(j.acceptedAt) + j.lag }
+func (j *Job) age(at stats.Time) time.Duration { return at.Sub(j.acceptedAt) + j.missedAge }
 
 // waited returns the total time that the job has waited in the queue until at. j.skew is how far the job's clock is
 // ahead of the workers' clock.
@@ -224,9 +224,9 @@ func (j *Job) hasWaited() bool {
 	return j.waited(j.now.Time) > min(maxDeadlineLag, j.spec.Deadline/100)
 }
 
-// remindManagers resends the deadline of a queued job to the managers that already have a part of it. The gate's
+// resendDeadline resends the deadline of a queued job to the managers that already have a part of it. The gate's
 // countdown is paused in the queue, but the managers keep counting, and would give the job up.
-func (j *Job) remindManagers() {
+func (j *Job) resendDeadline() {
 	if !j.countdown.runs && j.now.Time.Sub(j.remindedAt) > j.left()/2 {
 		j.remindedAt = j.now.Time
 		j.sendDeadline()
@@ -236,7 +236,7 @@ func (j *Job) remindManagers() {
 // sendDeadline sends the deadline to all managers that have a part of the job.
 func (j *Job) sendDeadline() {
 	for _, datacenter := range j.datacenters(func(x *share) bool { return x.split != nil }) {
-		j.promise(Call{Name: "extend", Datacenter: datacenter, Requests: []Message{j.deadlineRequest()}})
+		j.callAfterCommit(Call{Name: "extend", Datacenter: datacenter, Requests: []Message{j.deadlineRequest()}})
 	}
 }
 

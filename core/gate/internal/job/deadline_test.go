@@ -31,9 +31,9 @@ func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
 // While no message arrives, a job rarely checks its progress. The stuck timeout, which limits the time without
 // progress, must count from the end of the backpressure level REJECT, not from the last check before that.
 func TestTheStuckTimeoutCountsFromTheEndOfReject(t *testing.T) {
-	b := running(t, func(p *Plan) { p.Spec.Stuck, p.Spec.Deadline = time.Minute, time.Hour })
+	b := runningJob(t, func(p *Plan) { p.Spec.Stuck, p.Spec.Deadline = time.Minute, time.Hour })
 	b.world.Level = backpressure.Reject
-	b.settle()
+	b.stepAndTick()
 	b.world.Level = backpressure.Batch
 	b.wait(10 * time.Minute)
 	b.wait(time.Minute)
@@ -47,16 +47,16 @@ func TestTheStuckTimeoutCountsFromTheEndOfReject(t *testing.T) {
 func TestTheDeadlineCountsInTheQueueAfterAWorkflowWasGivenUp(t *testing.T) {
 	// accepted returns a test rig with a job that was just accepted. The function may change the job's plan.
 	b := accepted(t, func(p *Plan) {
-		second(p)
+		addSecondWorkflow(p)
 		stuck := p.Spec.Workflows[0]
 		stuck.Name = "stuck"
 		p.Spec.Workflows, p.Spec.Stuck = append(p.Spec.Workflows, stuck), 10*time.Second
 	})
 	for _, share := range b.starts[0].Shares {
-		b.settle(Turn{share}, b.splitOf(share))
+		b.stepAndTick(Turn{share}, b.splitOf(share))
 	}
-	b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)})
-	b.settle(Queued{Start: b.starts[1], Place: 1, Why: "no room"})
+	b.stepAndTick(b.nextEntry(true), Request{b.result(protocol.EndCompleted)})
+	b.stepAndTick(Queued{Start: b.starts[1], Place: 1, Why: "no room"})
 	b.wait(20 * time.Second)
 	require.Equal(t, protocol.WorkflowFailed, b.workflows[2].state)
 	b.wait(39 * time.Second)

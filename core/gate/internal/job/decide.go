@@ -88,14 +88,14 @@ func (j *Job) hasUndecided() bool {
 func (j *Job) stopGivenUp(w *workflow) {
 	for _, x := range w.all() {
 		if j.isGivenUp(x) {
-			j.promise(j.openCall(x)) // Queue a call that tells the manager that the share is given up.
+			j.callAfterCommit(j.openCall(x)) // Queue a call that tells the manager that the share is given up.
 		}
 	}
 }
 
 // conclude records how a workflow ended, pushes its aggregated result, and moves it to its final state.
 func (j *Job) conclude(w *workflow, end protocol.EndState, why string) {
-	w.end, w.phase, w.place = end, phaseDecided, 0
+	w.end, w.phase, w.queuePosition = end, phaseDecided, 0
 	if !j.countsDown() { // whether the time until the job's deadline still runs
 		j.countdown.stop(j.loadEndedBy(w))
 	}
@@ -117,7 +117,7 @@ func (j *Job) end() {
 	}
 	j.endedAt = j.now.Time
 	j.enter(Ended)
-	j.pushFailed(j.accounting.Flush(j.now.Time, j.statusToPush))
+	j.notePushError(j.accounting.Flush(j.now.Time, j.statusToPush))
 	j.moveTo(state, reason)
 	j.pushResult()
 	j.dropRequests()
@@ -135,7 +135,7 @@ func (j *Job) dropRequests() {
 // sendEnd stops the job's load at the manager of each share x for which to(x) is true.
 func (j *Job) sendEnd(state protocol.JobState, to func(*share) bool) {
 	for _, datacenter := range j.datacenters(to) {
-		j.promise(Call{Name: "end", Datacenter: datacenter, Requests: []Message{j.endRequest(state)}})
+		j.callAfterCommit(Call{Name: "end", Datacenter: datacenter, Requests: []Message{j.endRequest(state)}})
 	}
 }
 

@@ -95,7 +95,9 @@ func (j *Job) answer(body wire.Message, err error) {
 	j.effects.Answer, j.effects.Err, j.effects.Urgent = Message{Body: body, Made: j.now.Time}, err, true
 }
 
-func (j *Job) promise(c Call) { j.effects.Calls, j.effects.Urgent = append(j.effects.Calls, c), true }
+func (j *Job) callAfterCommit(c Call) {
+	j.effects.Calls, j.effects.Urgent = append(j.effects.Calls, c), true
+}
 
 // push logs a push that no backpressure level withholds.
 func (j *Job) push(push protocol.Push) {

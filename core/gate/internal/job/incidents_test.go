@@ -56,7 +56,7 @@ func (b *rig) lastPushed() (status *protocol.JobStatus, final *protocol.JobResul
 func (b *rig) complete(provided ...load.Value) {
 	result := b.result(protocol.EndCompleted)
 	result.Provided = provided
-	b.settle(b.entry(true), Request{result})
+	b.stepAndTick(b.nextEntry(true), Request{result})
 }
 
 type counts = map[string]uint64
@@ -70,31 +70,31 @@ var incidents = []struct {
 	logged []string
 }{
 	{"nothing", nil, func(b *rig) { b.complete() }, counts{}, nil},
-	{"the load is changed", longer, func(b *rig) { require.NoError(b.t, b.set(pause)) }, counts{},
+	{"the load is changed", longer, func(b *rig) { require.NoError(b.t, b.requestChange(pause)) }, counts{},
 		[]string{"INFO job changed job=j action=pause workflows=1"}},
-	{"it is cancelled", nil, func(b *rig) { b.settle(Request{&protocol.Cancel{Reason: "enough"}}) }, counts{},
+	{"it is cancelled", nil, func(b *rig) { b.stepAndTick(Request{&protocol.Cancel{Reason: "enough"}}) }, counts{},
 		[]string{"INFO job is being ended job=j state=CANCELLED why=cancelled: enough"}},
 	{"nobody follows it", func(p *Plan) { p.Unattended = time.Second }, func(b *rig) { b.wait(time.Second) },
 		counts{"unattended": 1}, []string{"INFO job is being ended"}},
 	{"its deadline is extended", func(p *Plan) { p.Spec.Extensions, p.Spec.Extension = 1, time.Minute }, func(b *rig) {
-		b.settle(b.entry(false))
+		b.stepAndTick(b.nextEntry(false))
 		b.wait(59 * time.Second)
 	}, counts{}, []string{"INFO deadline extended job=j by=1m0s extensions=1"}},
 	{"it is stuck", func(p *Plan) { p.Spec.Stuck = time.Second }, func(b *rig) {
 		b.wait(5 * time.Second)
-		require.Len(b.t, roletest.Facts[fact.Stuck](&b.seen), 1)
+		require.Len(b.t, roletest.Facts[fact.Stuck](&b.recorder), 1)
 	}, counts{}, []string{"WARN workflow stuck job=j workflow=wf"}},
 	{"a worker is lost, and its counts are less than its entries", nil, func(b *rig) {
-		closing := b.closing()
+		closing := b.closeRequest()
 		closing.Stopped = true
-		b.settle(b.entry(false), Request{closing})
+		b.stepAndTick(b.nextEntry(false), Request{closing})
 	}, counts{}, []string{
 		"ERROR counts do not fit stream=j/dc/wf/0#1", "WARN attempt lost stream=j/dc/wf/0#1 worker=w",
 	}},
 	{"a successor takes over", nil, func(b *rig) {
-		b.settle(Request{b.closing()})
+		b.stepAndTick(Request{b.closeRequest()})
 		b.checkPushed()
-		b.settle(Request{b.successor()})
+		b.stepAndTick(Request{b.successor()})
 	}, counts{}, []string{"WARN attempt lost"}},
 	{"requests name what the job does not have", nil, func(b *rig) {
 		result, shard, worker := b.result(protocol.EndCompleted), b.successor(), b.successor()
@@ -108,7 +108,7 @@ var incidents = []struct {
 		stale, other := *first, *first
 		stale.Token, other.Error = 0, "another"
 		require.ErrorIs(b.t, b.step(Request{&stale}).Err, rpc.NotOwner)
-		b.settle(Request{first}, Request{first}, Request{first}, Request{&other}, b.entry(true))
+		b.stepAndTick(Request{first}, Request{first}, Request{first}, Request{&other}, b.nextEntry(true))
 		_, final := b.lastPushed()
 		require.Equal(b.t, []uint64{2, 1}, []uint64{final.Duplicates, final.Conflicts})
 	}, counts{"stale": 1, "duplicate": 2, "conflict": 1}, []string{
@@ -124,10 +124,10 @@ var incidents = []struct {
 	{"windows are too large for a push", nil, func(b *rig) {
 		b.config.PushBytes = 1
 		b.restart()
-		b.settle(b.entry(false))
+		b.stepAndTick(b.nextEntry(false))
 		b.wait(2 * time.Second)
 		b.complete()
-		require.Len(b.t, roletest.Facts[fact.PushFailed](&b.seen), 2)
+		require.Len(b.t, roletest.Facts[fact.PushFailed](&b.recorder), 2)
 	}, counts{"pushes": 2}, []string{"WARN push failed job=j", "WARN push failed job=j"}},
 	{"transitions are not allowed", nil, func(b *rig) {
 		b.complete()
@@ -135,8 +135,8 @@ var incidents = []struct {
 		b.moveWorkflow(&b.workflows[0], protocol.WorkflowFailed, "")
 		require.Equal(b.t, protocol.JobCompleted, b.state)
 		require.Equal(b.t, protocol.WorkflowCompleted, b.workflows[0].state)
-		require.Len(b.t, roletest.Facts[fact.StateRefused](&b.seen), 1)
-		require.Len(b.t, roletest.Facts[fact.WorkflowRefused](&b.seen), 1)
+		require.Len(b.t, roletest.Facts[fact.StateRefused](&b.recorder), 1)
+		require.Len(b.t, roletest.Facts[fact.WorkflowRefused](&b.recorder), 1)
 	}, counts{"transitions": 2}, []string{
 		"WARN transition refused job=j from=COMPLETED to=RUNNING", "WARN transition refused job=j workflow=wf",
 	}},
@@ -158,10 +158,10 @@ func (b *rig) checkPushed() {
 func TestEachIncidentIsCountedLoggedAndPushed(t *testing.T) {
 	for _, incident := range incidents {
 		t.Run(incident.name, func(t *testing.T) {
-			b := running(t, incident.change)
+			b := runningJob(t, incident.change)
 			incident.happen(b)
 			require.Equal(t, incident.counts, b.raised())
-			require.NoError(t, b.seen.Logged(incident.logged...))
+			require.NoError(t, b.recorder.Logged(incident.logged...))
 			b.checkPushed()
 		})
 	}
@@ -177,17 +177,17 @@ func TestAShareThatCannotBeOpenedIsGivenUp(t *testing.T) {
 		b := accepted(t, nil)
 		split := b.split()
 		damage(b, &split)
-		b.settle(Turn{split.Share}, split)
+		b.stepAndTick(Turn{split.Share}, split)
 		require.Equal(t, protocol.JobFailed, b.state)
 		require.Contains(t, b.message, want)
 		require.Contains(t, b.degraded[0], want)
 		require.False(t, b.workflows[0].isOpened())
-		require.NoError(t, b.seen.Logged("WARN share not dispatched job=j datacenter=dc why="+want))
+		require.NoError(t, b.recorder.Logged("WARN share not dispatched job=j datacenter=dc why="+want))
 	}
 }
 
-// second adds a workflow that waits for the first.
-func second(p *Plan) {
+// addSecondWorkflow adds a workflow that waits for the first.
+func addSecondWorkflow(p *Plan) {
 	w := p.Spec.Workflows[0]
 	w.Name, w.After = "second", []string{"wf"}
 	p.Spec.Workflows = append(p.Spec.Workflows, w)
@@ -197,7 +197,7 @@ func TestTheMessageOfAJobSaysWhyItDidNotComplete(t *testing.T) {
 	result := func(b *rig, share, attempt protocol.EndState, why string) {
 		r := b.result(share)
 		r.Error, r.Attempts[0].State = why, attempt
-		b.settle(Request{b.closing()}, Request{r})
+		b.stepAndTick(Request{b.closeRequest()}, Request{r})
 	}
 	for want, happen := range map[string]func(b *rig){
 		"wf: datacenter dc failed: no such host; second did not start: workflow wf FAILED": func(b *rig) {
@@ -217,7 +217,7 @@ func TestTheMessageOfAJobSaysWhyItDidNotComplete(t *testing.T) {
 		"wf did not finish in datacenter dc: deadline of 1m0s reached; second did not start in datacenter dc: " +
 			"deadline of 1m0s reached": func(b *rig) { b.wait(time.Minute) },
 		"cancelled: enough; wf did not finish in datacenter dc": func(b *rig) {
-			b.settle(Request{&protocol.Cancel{Reason: "enough"}})
+			b.stepAndTick(Request{&protocol.Cancel{Reason: "enough"}})
 			b.wait(b.config.CancelWait)
 		},
 		"second did not start: its target with what was provided": func(b *rig) {
@@ -226,7 +226,7 @@ func TestTheMessageOfAJobSaysWhyItDidNotComplete(t *testing.T) {
 			require.Contains(t, b.degraded[0], "workflow second did not start: ")
 		},
 	} {
-		b := running(t, second)
+		b := runningJob(t, addSecondWorkflow)
 		happen(b)
 		require.True(t, b.state.Terminal(), want)
 		require.Equal(t, want, b.message[:min(len(want), len(b.message))])
@@ -235,26 +235,26 @@ func TestTheMessageOfAJobSaysWhyItDidNotComplete(t *testing.T) {
 
 func TestWorkflowsEndInTheSameStateAsTheirStoppedJob(t *testing.T) {
 	for want, stop := range map[protocol.WorkflowState]func(b *rig){
-		protocol.WorkflowFailed:    func(b *rig) { b.settle(Request{b.closing()}) },
-		protocol.WorkflowCancelled: func(b *rig) { b.settle(Request{&protocol.Cancel{}}) },
+		protocol.WorkflowFailed:    func(b *rig) { b.stepAndTick(Request{b.closeRequest()}) },
+		protocol.WorkflowCancelled: func(b *rig) { b.stepAndTick(Request{&protocol.Cancel{}}) },
 	} {
-		b := running(t, func(p *Plan) { p.Spec.LostWorkers = protocol.LostFail })
+		b := runningJob(t, func(p *Plan) { p.Spec.LostWorkers = protocol.LostFail })
 		stop(b)
 		b.wait(b.config.CancelWait)
 		require.Equal(t, want, b.status().Workflows[0].State)
 		_, final := b.lastPushed()
 		require.Equal(t, []string{"dc"}, final.Workflows[0].Missing)
-		b.settle(Request{b.closing()}, Request{b.result(protocol.EndLost)})
+		b.stepAndTick(Request{b.closeRequest()}, Request{b.result(protocol.EndLost)})
 		require.Equal(t, []fact.Aggregated{
 			{Job: "j", Workflow: "wf", Revision: 1},
 			{Job: "j", Workflow: "wf", Revision: 2, Datacenters: []string{"dc"}},
-		}, roletest.Facts[fact.Aggregated](&b.seen))
+		}, roletest.Facts[fact.Aggregated](&b.recorder))
 	}
 }
 
 // A workflow provides its counts as values to later workflows, beside the values that its load has provided.
 func TestAWorkflowReportsItsCountsInItsResultAndAsValues(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	b.complete(load.Value{Name: "token", Value: "first"}, load.Value{Name: "token", Value: "second"})
 	pushes := b.pushed()
 	aggregate := pushes[slices.IndexFunc(pushes, func(p protocol.Push) bool { return p.Result != nil })].Result
@@ -276,14 +276,14 @@ func TestAllValuesOfAJobTogetherAreBounded(t *testing.T) {
 
 func TestAJobThatIsStoppedBeforeItRunsSaysWhyAtOnce(t *testing.T) {
 	b := accepted(t, nil)
-	b.settle(Turn{b.starts[0].Shares[0]})
+	b.stepAndTick(Turn{b.starts[0].Shares[0]})
 	b.step(Request{&protocol.Cancel{Reason: "enough"}})
 	status, _ := b.lastPushed()
 	require.Equal(t, "cancelled: enough", status.Message)
 }
 
 func TestAWorkflowThatWasGivenUpSaysWhyAfterItsLateResult(t *testing.T) {
-	b := running(t, func(*Plan) {})
+	b := runningJob(t, func(*Plan) {})
 	b.wait(time.Minute)
 	late := &b.workflows[0].shares[0]
 	// whole marks the share's result as complete: each of its attempts has a final entry or is closed.

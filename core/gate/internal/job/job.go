@@ -85,9 +85,9 @@ type Job struct {
 	changes               []protocol.WorkflowChange // the changes of load that clients have made
 	history               history                   // the record of outages, from which a run can be reproduced
 
-	pause jobPause
-	skew  time.Duration // how far the job's clock is ahead of the workers' clock, as last applied to the deadline
-	lag   time.Duration // how much of the job's age its clock has missed, as during a suspension; never negative
+	pause     jobPause
+	skew      time.Duration // how far the job's clock is ahead of the workers' clock, as last applied to the deadline
+	missedAge time.Duration // how much of the job's age its clock has missed, as during a suspension; never negative
 
 	// These fields are derived from the plan.
 	id         string
@@ -103,7 +103,7 @@ type Job struct {
 	keptSince    stats.Time        // when the job first reached the stage Kept
 	storedAt     stats.Time        // when the job last reached the stage Kept
 	withheld     bool              // the backpressure level was REJECT since the last Tick began
-	stoppedBy    map[string]uint64 // by datacenter: the manager that was told to stop the job's load
+	stopSentTo   map[string]uint64 // by datacenter: the manager that was told to stop the job's load
 	unqueued     []int             // workflows whose start a restored job has not queued again yet
 	attendance   attendance        // measures how long no client has followed the job
 
@@ -137,7 +137,7 @@ func (j *Job) Fields(c *wire.Coder) {
 	j.accounting.LaterFields(c)
 	wire.Nested(c, 28, &j.pause)
 	c.Duration(29, &j.skew)
-	c.Duration(30, &j.lag)
+	c.Duration(30, &j.missedAge)
 }
 
 // New returns a job in which no workflow has started. now is the time of the job's clock.
@@ -157,12 +157,12 @@ func New(id string, plan *Plan, config Config, now stats.Time) (j *Job, err erro
 			workflow{state: protocol.WorkflowPending, shares: make([]share, len(plan.Spec.Datacenters))})
 	}
 	j.beginHistory(false)
-	return j, j.link(&plan.Spec)
+	return j, j.deriveFromSpec(&plan.Spec)
 }
 
-// link fills in the fields of workflows and shares that are derived from the specification. A share is a workflow's
-// part in one datacenter; a workflow is split equally over the datacenters.
-func (j *Job) link(spec *protocol.JobSpec) error {
+// deriveFromSpec fills in the fields of workflows and shares that are derived from the specification. A share is a
+// workflow's part in one datacenter; a workflow is split equally over the datacenters.
+func (j *Job) deriveFromSpec(spec *protocol.JobSpec) error {
 	if len(j.workflows) != len(spec.Workflows) {
 		return fmt.Errorf("%w: %d workflows, expected %d", stats.ErrInvalid, len(j.workflows), len(spec.Workflows))
 	}

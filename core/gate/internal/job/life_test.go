@@ -24,13 +24,13 @@ var stageNames = []string{"Active", "Overdue", "Stopping", "Ended", "Kept", "Exp
 // once it has ended and the ledger has all of it. The fixture rig passes b.world, the time and the state of the gate,
 // to each step of the job.
 func inStage(t *testing.T, stage Stage) *rig {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	b.world.Outage = 10 * time.Second // the job waits this long for results after its deadline
 	switch stage {
 	case Overdue:
 		b.wait(b.spec.Deadline)
 	case Stopping:
-		b.settle(Request{&protocol.Cancel{}})
+		b.stepAndTick(Request{&protocol.Cancel{}})
 	case Ended, Kept:
 		b.world.Stored = 0 // the number of the last push that the ledger has
 		b.wait(b.spec.Deadline + b.world.Outage)
@@ -38,7 +38,7 @@ func inStage(t *testing.T, stage Stage) *rig {
 	if stage != Ended {
 		b.world.Stored = b.accounting.Pushes.Last()
 	}
-	b.settle()
+	b.stepAndTick()
 	require.Equal(t, stage, b.stage)
 	return b
 }
@@ -50,34 +50,34 @@ var happenings = []struct {
 	what   string
 	happen func(*rig)
 }{
-	{"entries arrive", func(b *rig) { b.settle(b.entry(false)) }},
+	{"entries arrive", func(b *rig) { b.stepAndTick(b.nextEntry(false)) }},
 	{"the last entry and the result arrive", func(b *rig) {
-		b.step(b.entry(true))
-		b.done = nil
-		b.settle(Request{b.result(protocol.EndCompleted)})
+		b.step(b.nextEntry(true))
+		b.allEffects = nil
+		b.stepAndTick(Request{b.result(protocol.EndCompleted)})
 	}},
-	{"a client cancels", func(b *rig) { b.settle(Request{&protocol.Cancel{}}) }},
-	{"a client pauses", func(b *rig) { b.settle(changeEvent(pause, 1)) }},
+	{"a client cancels", func(b *rig) { b.stepAndTick(Request{&protocol.Cancel{}}) }},
+	{"a client pauses", func(b *rig) { b.stepAndTick(changeEvent(pause, 1)) }},
 	{"the deadline passes", func(b *rig) { b.wait(max(b.left(), 0)) }},
 	{"nothing arrives for an hour", func(b *rig) { b.wait(time.Hour) }},
-	{"a worker is lost", func(b *rig) { b.settle(Request{b.closing()}, Request{b.successor()}) }},
-	{"the manager is replaced", func(b *rig) { b.settle(ManagerReplaced{"dc"}) }},
+	{"a worker is lost", func(b *rig) { b.stepAndTick(Request{b.closeRequest()}, Request{b.successor()}) }},
+	{"the manager is replaced", func(b *rig) { b.stepAndTick(ManagerReplaced{"dc"}) }},
 	{"the gate is replaced", func(b *rig) {
 		b.restart()
 		b.world.Stored = b.accounting.Pushes.Last()
-		b.settle()
+		b.stepAndTick()
 	}},
 	{"the ledger has all pushes", func(b *rig) {
 		b.world.Stored = b.accounting.Pushes.Last()
-		b.settle()
+		b.stepAndTick()
 	}},
 	{"the ledger fails", func(b *rig) {
 		b.world.Failure = errFull
-		b.settle()
+		b.stepAndTick()
 	}},
 	{"a client cancels while it fails", func(b *rig) {
 		b.world.Failure = errFull
-		b.settle(Request{&protocol.Cancel{}})
+		b.stepAndTick(Request{&protocol.Cancel{}})
 	}},
 }
 
@@ -92,7 +92,7 @@ func (b *rig) cell(stage Stage, revision uint64) string {
 		parts = append(parts, map[bool]string{true: b.state.String(), false: "revised"}[revision == 0])
 	}
 	name := func(m wire.Message) string { return "`" + reflect.TypeOf(m).Elem().Name() + "`" }
-	for _, e := range b.done {
+	for _, e := range b.allEffects {
 		switch answer := e.Answer.Body.(type) {
 		case nil, *protocol.Taken:
 		case *protocol.Cancelling:
@@ -128,7 +128,7 @@ func TestTheArchitectureShowsWhatEachEventDoesInEachStage(t *testing.T) {
 		table += "| " + h.what
 		for stage := range Expired {
 			b := inStage(t, stage)
-			b.done = nil
+			b.allEffects = nil
 			revision := b.revision
 			h.happen(b)
 			table += " | " + b.cell(stage, revision)

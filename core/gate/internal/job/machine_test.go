@@ -81,7 +81,7 @@ func drawPlan(t *rapid.T, p *Plan) {
 func newMachine(t *rapid.T) *machine {
 	m := &machine{rig: accepted(t, func(p *Plan) { drawPlan(t, p) }), pending: map[*Start][]Share{}}
 	m.world.Managers["far"] = m.world.Managers["dc"]
-	for _, effects := range m.done {
+	for _, effects := range m.allEffects {
 		m.take(effects)
 	}
 	m.checkpoint(t)

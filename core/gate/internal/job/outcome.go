@@ -15,7 +15,7 @@ func endOfWorkflow(shares []share, over bool) (end protocol.EndState, decided bo
 	// stopped the load before the end of the plan, and otherwise uncut.
 	finished, uncut, cut, failed := 0, 0, 0, 0
 	for _, x := range pointers(shares) {
-		if x.refused != "" || x.whole {
+		if x.whyRefused != "" || x.whole {
 			finished++
 		}
 		switch {
@@ -87,8 +87,8 @@ func (j *Job) reason() string {
 		var idle, waiting []string // datacenters that had not started, or not finished, w when it was decided
 		for _, x := range w.all() {
 			switch {
-			case x.refused != "":
-				reasons = append(reasons, x.refused)
+			case x.whyRefused != "":
+				reasons = append(reasons, x.whyRefused)
 			case x.whole:
 				reasons = append(reasons, j.shortfall(x))
 			case w.timedOut && x.isOpened():

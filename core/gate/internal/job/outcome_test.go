@@ -13,7 +13,7 @@ func TestVerdictOnAWorkflow(t *testing.T) {
 	whole := func(end protocol.EndState, attempts ...protocol.AttemptEnd) share {
 		return share{whole: true, statement: statement{result: protocol.Result{State: end, Attempts: attempts}}}
 	}
-	open, refused := share{}, share{refused: "no"} // an open share has no result yet
+	open, refused := share{}, share{whyRefused: "no"} // an open share has no result yet
 	// cut is a share whose load was stopped before the end of its plan.
 	cut := whole(protocol.EndStopped, protocol.AttemptEnd{State: protocol.EndStopped})
 	done, failed := whole(protocol.EndCompleted), whole(protocol.EndFailed)

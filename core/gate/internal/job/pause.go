@@ -26,8 +26,8 @@ func (p *jobPause) isChangedBy(in *protocol.Change) bool {
 	return in.Workflow == "" && p.on != (in.Action == load.Pause)
 }
 
-// take applies a request, if it begins or ends the pause.
-func (p *jobPause) take(in *protocol.Change) {
+// applyChange applies a request, if it begins or ends the pause.
+func (p *jobPause) applyChange(in *protocol.Change) {
 	if p.isChangedBy(in) {
 		p.on, p.keys = !p.on, append(p.keys, in.Key)
 	}
@@ -48,6 +48,6 @@ func (j *Job) inheritPause(w *workflow) {
 		Workflow: w.spec.Name, Change: load.Change{Action: load.Pause}, Key: j.pause.keys[len(j.pause.keys)-1],
 	}
 	j.changes = append(slices.Clip(j.changes), c) // copy, because snapshots of the job still use the previous slice
-	j.linkChanges()
+	j.applyChangesToPlans()
 	j.config.Note(fact.PlanChanged{Job: j.id, Workflow: c.Workflow, Change: c.Change})
 }

@@ -14,12 +14,12 @@ func TestAPauseBetweenWorkflowsHoldsForTheNextOne(t *testing.T) {
 	for _, isResumed := range []bool{false, true} {
 		// b is a test fixture with a running job. b.step passes one event to the job, and b.settle passes several
 		// events and then a tick.
-		b := running(t, func(p *Plan) {
+		b := runningJob(t, func(p *Plan) {
 			w := p.Spec.Workflows[0]
 			w.Name, w.After = "later", []string{"wf"}
 			p.Spec.Workflows = append(p.Spec.Workflows, w)
 		})
-		b.settle(b.entry(true), Request{b.result(protocol.EndCompleted)}) // the first workflow ends
+		b.stepAndTick(b.nextEntry(true), Request{b.result(protocol.EndCompleted)}) // the first workflow ends
 		require.NoError(t, b.step(changeEvent(pause, 7)).Err)
 		b.restart()
 		if isResumed {
@@ -27,7 +27,7 @@ func TestAPauseBetweenWorkflowsHoldsForTheNextOne(t *testing.T) {
 		}
 		require.NoError(t, b.step(changeEvent(pause, 7)).Err, "a repeated pause request is accepted")
 		// The gate dispatches the next workflow (Turn), and the manager responds with how it has split the load.
-		b.settle(Turn{Share{"later", "dc"}}, b.split())
+		b.stepAndTick(Turn{Share{"later", "dc"}}, b.split())
 		require.True(t, b.workflows[1].isOpened())
 		require.Equal(t, !isResumed, b.workflows[1].spec.Plan.Paused())
 	}

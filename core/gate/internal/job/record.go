@@ -210,12 +210,13 @@ func (h *history) recordOutage(o Outage) {
 // hang.
 func (h *history) wasGateStalled(e incident.Event) bool {
 	return slices.ContainsFunc(h.record.Events, func(o incident.Event) bool {
-		return o.Kind == incident.GateStalled && e.From >= o.From-sameTime && e.Until <= o.Until+sameTime
+		return o.Kind == incident.GateStalled && e.From >= o.From-outageTolerance && e.Until <= o.Until+outageTolerance
 	})
 }
 
-// sameTime is by how much the times of one outage may differ between the nodes that report it: about two heartbeats.
-const sameTime incident.Millis = 2000
+// outageTolerance is by how much the times of one outage may differ between the nodes that report it: about two
+// heartbeats.
+const outageTolerance incident.Millis = 2000
 
 // trackConditions tracks the backpressure level, the outages and the silence of managers. It also corrects the time at
 // which the previous gate was lost, which is known better once the managers have registered.

@@ -21,10 +21,10 @@ func (b *rig) lead(term uint64, profile ManagerProfile) {
 
 // The record of this file is the job's incident record (package incident): the notable events while the job has run.
 func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
-	b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
+	b := runningJob(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
 	b.lead(1, ManagerProfile{})
 	b.wait(time.Second)
-	b.settle(b.entry(false))
+	b.stepAndTick(b.nextEntry(false))
 	b.world.Level, b.world.Silent = backpressure.Reject, []Silence{{"dc", 3 * time.Second, 0}}
 	b.wait(4 * time.Second)
 	published := b.View().record
@@ -33,11 +33,11 @@ func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
 	b.world.Level, b.world.Silent = backpressure.None, nil
 	b.lead(2, ManagerProfile{Gap: 6 * time.Second, Standby: true})
 	b.wait(3 * time.Second)
-	closing, next := Request{b.closing()}, Request{b.successor()}
-	b.settle(closing, next)
+	closing, next := Request{b.closeRequest()}, Request{b.successor()}
+	b.stepAndTick(closing, next)
 	b.wait(time.Second)
 	b.restart()
-	b.settle(closing, next, Request{&protocol.Cancel{Reason: "secret"}}, Request{&protocol.Cancel{}})
+	b.stepAndTick(closing, next, Request{&protocol.Cancel{Reason: "secret"}}, Request{&protocol.Cancel{}})
 
 	require.Equal(t, []incident.Event{
 		{Kind: incident.Reject, From: 5000, Until: 8000},
@@ -53,10 +53,10 @@ func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
 
 // When the record is full, the changes of the backpressure level are dropped before other events.
 func TestAFullRecordDropsLevelsFirst(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	for i := range 200 {
 		if i == 80 {
-			b.settle(Request{b.closing()})
+			b.stepAndTick(Request{b.closeRequest()})
 		}
 		b.world.Level = []backpressure.Level{backpressure.Batch, backpressure.None}[i%2]
 		b.wait(time.Millisecond)
@@ -68,7 +68,7 @@ func TestAFullRecordDropsLevelsFirst(t *testing.T) {
 }
 
 func TestAJobStoredWithoutARecordGetsAPartialRecord(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	b.history = history{}
 	b.restart()
 	require.True(t, b.history.record.Partial)
@@ -78,7 +78,7 @@ func TestAJobStoredWithoutARecordGetsAPartialRecord(t *testing.T) {
 // A step is one call of the job's state machine. The record in a status also has the outages that began after the last
 // step, although the job's own record does not have them yet.
 func TestAViewReportsConditionsThatNoStepHasSeen(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	now := start.Add(time.Minute)
 	r := b.View().StatusWithIncident(Now{Time: now, Silent: []Silence{{"dc", 1e9, 0}}, Outages: []Outage{
 		{Kind: incident.GateStalled, From: start.Add(-time.Minute), Until: start.Add(-time.Second)},
@@ -101,17 +101,17 @@ func absent(kind incident.Kind, worker string, from, until incident.Millis) inci
 // attempt closes.
 func TestALossHasTheTimesOfItsManagerInAnyOrderOfMessages(t *testing.T) {
 	for _, closesFirst := range []bool{false, true} {
-		b := running(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
+		b := runningJob(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
 		b.wait(25 * time.Second) // the gate has received nothing meanwhile
 		if closesFirst {
-			b.settle(Request{b.closing()})
+			b.stepAndTick(Request{b.closeRequest()})
 		}
 		for range 2 {
 			b.lead(1, ManagerProfile{Absences: []incident.Event{
 				absent(incident.WorkerSilent, "earlier", -9000, -1000), absent(incident.WorkerLost, "w", 2000, 18_500),
 				absent(incident.WorkerLost, "spare", 3000, 19_500),
 			}})
-			b.settle(Request{b.closing()})
+			b.stepAndTick(Request{b.closeRequest()})
 		}
 		require.ElementsMatch(t, []incident.Event{
 			{Kind: incident.WorkerLost, From: 2000, Until: 18_500, Datacenter: "dc", Worker: "w", Attempt: 1},
@@ -122,7 +122,7 @@ func TestALossHasTheTimesOfItsManagerInAnyOrderOfMessages(t *testing.T) {
 }
 
 func TestASilenceEndsWhenNoManagerReportsItAnyMore(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	b.lead(1, ManagerProfile{Absences: []incident.Event{absent(incident.WorkerSilent, "w", 500, 500)}})
 	b.wait(4 * time.Second)
 	silence := incident.Event{

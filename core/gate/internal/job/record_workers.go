@@ -60,7 +60,7 @@ func (j *Job) recordRequest(request wire.Message, at incident.Millis) {
 		switch {
 		case in.CutOff: // the worker has stopped because it got no responses
 			kind = incident.WorkerCutOff
-		case handover.IsReason(in.Reason):
+		case handover.IsHandoverReason(in.Reason):
 			kind = incident.WorkerLeft
 		case in.MayRun > 0: // the maximum time for which the worker may still run the load
 			kind = incident.WorkerRestarted
@@ -244,7 +244,7 @@ func (j *Job) recordSilence(e incident.Event, lost bool) {
 func (h *history) wasManagerSilent(e incident.Event) bool {
 	return !e.Ongoing && slices.ContainsFunc(h.record.Events, func(o incident.Event) bool {
 		return o.Kind == incident.ManagerSilent && o.Datacenter == e.Datacenter && !o.Ongoing &&
-			max(o.From-e.From, e.From-o.From, o.Until-e.Until, e.Until-o.Until) <= sameTime
+			max(o.From-e.From, e.From-o.From, o.Until-e.Until, e.Until-o.Until) <= outageTolerance
 	})
 }
 

@@ -25,7 +25,7 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	if err != nil {
 		return nil, err
 	}
-	err = cmp.Or(wire.UnmarshalStored(state, j), j.link(&plan.Spec), j.accounting.Pushes.Restore(log))
+	err = cmp.Or(wire.UnmarshalStored(state, j), j.deriveFromSpec(&plan.Spec), j.accounting.Pushes.Restore(log))
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func Restore(id string, plan *Plan, state []byte, log []pushlog.Record, config C
 	}
 	j.beginHistory(true)
 	j.restoredAt = now
-	j.linkChanges()
+	j.applyChangesToPlans()
 	for _, w := range j.all() {
 		if w.phase != phaseBlocked && w.phase != phaseDecided {
 			j.fillTarget(w) // the filled-in target is not stored, so compute it again
@@ -72,7 +72,7 @@ func (e Resume) apply(j *Job) {
 	}
 	j.accounting.Resume(e.StoredAt, j.now.Time)
 	// j.lag is time that the job's clock has missed; the wall clock may have made up for it.
-	j.lag = min(j.lag, max(-j.accounting.BehindAtMost(), 0))
+	j.missedAge = min(j.missedAge, max(-j.accounting.BehindAtMost(), 0))
 	j.checkTime() // the job's time may have run out while no gate ran
 	for i, w := range j.all() {
 		switch {

@@ -51,7 +51,7 @@ func (j *Job) takeResult(in protocol.Result) error {
 // refreshWhole sets the flag whole on each share whose result and entries have all arrived; see isComplete.
 func (j *Job) refreshWhole() {
 	for w, x := range j.shares {
-		if x.whole || x.refused != "" || !j.isComplete(x) {
+		if x.whole || x.whyRefused != "" || !j.isComplete(x) {
 			continue
 		}
 		x.whole = true

@@ -22,13 +22,13 @@ var start = stats.At(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC))
 // rig is a test fixture: a job with a ledger, and the state that its driver, the gate's task for the job, would have.
 type rig struct {
 	*Job
-	t      require.TestingT
-	plan   *Plan
-	seen   roletest.Recorder         // records the job's facts and log
-	world  Now                       // the time and the gate's conditions, passed to each step
-	starts []*Start                  // the sets of workflows that the job has queued
-	pushes map[uint64]pushlog.Record // the pushes in the ledger, by number
-	done   []Effects                 // the effects of all steps
+	t          require.TestingT
+	plan       *Plan
+	recorder   roletest.Recorder         // records the job's facts and log
+	world      Now                       // the time and the gate's conditions, passed to each step
+	starts     []*Start                  // the sets of workflows that the job has queued
+	pushes     map[uint64]pushlog.Record // the pushes in the ledger, by number
+	allEffects []Effects                 // the effects of all steps
 }
 
 func goodPlan() *Plan {
@@ -55,33 +55,33 @@ func accepted(t require.TestingT, change func(*Plan)) *rig {
 	var err error
 	b.Job, err = New("j", b.plan, Config{
 		Config: accounting.Config{
-			Observer: &b.seen, Windows: b.plan.Spec.Windows, PushInterval: time.Second, PushBytes: 1 << 20,
+			Observer: &b.recorder, Windows: b.plan.Spec.Windows, PushInterval: time.Second, PushBytes: 1 << 20,
 			LogPushes: 1000, LogBytes: 1 << 30,
 		},
 		Counters: &Counters{}, Ledger: true, Heartbeat: time.Second, QueueWait: time.Hour, CancelWait: 10 * time.Second,
 		Retention: 10 * time.Minute, PushTimeout: 4 * time.Second,
 	}, start)
 	require.NoError(t, err)
-	b.settle()
+	b.stepAndTick()
 	return b
 }
 
-// running returns a job whose first attempt is open. The event Turn says that the gate is about to dispatch a share.
-func running(t require.TestingT, change func(*Plan)) *rig {
+// runningJob returns a job whose first attempt is open. The event Turn says that the gate is about to dispatch a share.
+func runningJob(t require.TestingT, change func(*Plan)) *rig {
 	b := accepted(t, change)
-	b.settle(Turn{b.starts[0].Shares[0]}, b.split())
+	b.stepAndTick(Turn{b.starts[0].Shares[0]}, b.split())
 	require.Equal(t, protocol.JobRunning, b.state)
 	return b
 }
 
 func (b *rig) step(e Event) Effects {
 	effects := b.Step(b.world, e)
-	b.starts, b.done = append(b.starts, effects.Starts...), append(b.done, effects)
+	b.starts, b.allEffects = append(b.starts, effects.Starts...), append(b.allEffects, effects)
 	return effects
 }
 
-// settle passes each event to the job, and then a Tick, as a driver does.
-func (b *rig) settle(events ...Event) {
+// stepAndTick passes each event to the job, and then a Tick, as a driver does.
+func (b *rig) stepAndTick(events ...Event) {
 	for _, e := range append(events, Tick{}) {
 		b.step(e)
 	}
@@ -89,7 +89,7 @@ func (b *rig) settle(events ...Event) {
 
 func (b *rig) wait(d time.Duration) {
 	b.world.Time = b.world.Time.Add(d)
-	b.settle()
+	b.stepAndTick()
 }
 
 // restart replaces the job by the job that another gate would restore from the ledger.
@@ -135,8 +135,8 @@ func (b *rig) stream() stats.Stream {
 	return stream
 }
 
-// closing returns the manager's request to close the current attempt, because its worker is dead.
-func (b *rig) closing() *protocol.CloseStream {
+// closeRequest returns the manager's request to close the current attempt, because its worker is dead.
+func (b *rig) closeRequest() *protocol.CloseStream {
 	return &protocol.CloseStream{
 		Stream: b.stream(), Token: Token, Worker: "w", Incarnation: 9, Reason: "dead",
 		Term: b.world.Managers["dc"].Term,
@@ -152,13 +152,13 @@ func (b *rig) successor() *protocol.NextAttempt {
 
 func (b *rig) result(end protocol.EndState) *protocol.Result {
 	return &protocol.Result{
-		Job: "j", Workflow: "wf", Datacenter: "dc", Token: Token, Incarnation: 1, Count: uint64(len(b.done)), Send: 1,
+		Job: "j", Workflow: "wf", Datacenter: "dc", Token: Token, Incarnation: 1, Count: uint64(len(b.allEffects)), Send: 1,
 		State: end, Attempts: []protocol.AttemptEnd{{Attempt: b.stream().Attempt, Worker: "w"}},
 	}
 }
 
-// entry returns the next entry of the current attempt, with one request. N is the entry's number, and K its window.
-func (b *rig) entry(final bool) Entries {
+// nextEntry returns the next entry of the current attempt, with one request. N is the entry's number, and K its window.
+func (b *rig) nextEntry(final bool) Entries {
 	account := b.accounting.Of(b.stream())
 	e := stats.Entry{
 		Stream: b.stream(), N: account.Last + 1, K: int64(b.world.Time) / int64(b.spec.Windows.Size), Final: final,

@@ -30,7 +30,7 @@ func (j *Job) Decisions() iter.Seq[Decision] {
 			switch {
 			case x.whole || !x.involved || j.stage == Expired:
 				continue
-			case j.stage == Stopping, j.stage > Stopping && x.isOpened() && x.refused == "":
+			case j.stage == Stopping, j.stage > Stopping && x.isOpened() && x.whyRefused == "":
 			case j.stage == Active && x.isOpened() && w.phase != phaseDecided:
 				d.Workflow, d.Changes = w.spec.Name, len(x.spec.Plan.Changes)
 			default:
@@ -63,7 +63,7 @@ func (j *Job) DeadlineFor(datacenter string) (d Decision, ok bool) {
 // NeedsStart reports whether a workflow waits for managers to divide its load among their workers.
 func (j *Job) NeedsStart() bool {
 	return j.stage == Active && !j.mayBeOverdue() && slices.ContainsFunc(j.workflows, func(w workflow) bool {
-		return w.phase == phaseStarted && !w.isOpened() && w.has(func(x *share) bool { return x.refused == "" })
+		return w.phase == phaseStarted && !w.isOpened() && w.has(func(x *share) bool { return x.whyRefused == "" })
 	})
 }
 
@@ -105,9 +105,9 @@ func (j *Job) CheckTick(r *duty.Rules) (due stats.Time) {
 			j.revision)
 	}
 	for _, w := range j.all() {
-		if w.phase == phaseDecided && w.place != 0 {
+		if w.phase == phaseDecided && w.queuePosition != 0 {
 			r.Fail("a workflow that has ended has no place in the queue", "%s/%s is %v, and has place %d", j.id,
-				w.spec.Name, w.state, w.place)
+				w.spec.Name, w.state, w.queuePosition)
 		}
 		if j.stage == Active && w.phase != phaseDecided {
 			due = min(due, j.giveUpAt(w), j.expires())
@@ -145,17 +145,17 @@ func (j *Job) checkRulesOf(r *duty.Rules, x *share) {
 	if x.whole {
 		return
 	}
-	if x.refused == "" && j.isComplete(x) {
+	if x.whyRefused == "" && j.isComplete(x) {
 		r.Fail("a share with all its entries is whole", "%s/%s in %s has its result and all entries of the attempts %v",
 			j.id, x.spec.Name, x.datacenter, x.attempts)
 	}
 	leader := j.now.Managers[x.datacenter].Incarnation
-	if j.stage == Active && leader != 0 && x.split != nil && x.refused == "" && x.manager != leader {
+	if j.stage == Active && leader != 0 && x.split != nil && x.whyRefused == "" && x.manager != leader {
 		r.Fail("a split belongs to the leading manager", "%s/%s in %s was split by incarnation %d, expected %d",
 			j.id, x.spec.Name, x.datacenter, x.manager, leader)
 	}
 	if j.now.Failure != nil && j.stage >= Stopping && j.keptSince == 0 && x.involved {
-		if manager, sent := j.stoppedBy[x.datacenter]; !sent || manager != leader {
+		if manager, sent := j.stopSentTo[x.datacenter]; !sent || manager != leader {
 			r.Fail("load is stopped even while the ledger fails",
 				"job %s in %s: expected a stop for incarnation %d; one was sent: %v, to %d",
 				j.id, x.datacenter, leader, sent, manager)
@@ -163,8 +163,8 @@ func (j *Job) checkRulesOf(r *duty.Rules, x *share) {
 	}
 }
 
-// Moment returns the Now of the latest step.
-func (j *Job) Moment() *Now { return &j.now }
+// LatestStep returns the Now of the latest step.
+func (j *Job) LatestStep() *Now { return &j.now }
 
 func (s Stage) String() string {
 	return [...]string{

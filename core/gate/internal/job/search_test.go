@@ -126,7 +126,7 @@ func (m *machine) checkEnd(t *rapid.T) {
 	for _, w := range m.attempts {
 		sent += w.sent(len(w.entries)).OK
 	}
-	sum := m.accountingOf()
+	sum := m.resultCounts()
 	require.LessOrEqual(t, sum.Applied.OK+sum.Refused.OK, sent)
 	require.LessOrEqual(t, sent, sum.Applied.OK+sum.Refused.OK+sum.Unknown+sum.Missing, "too low: %+v", sum)
 	if m.state == protocol.JobCompleted {
@@ -159,13 +159,13 @@ func (m *machine) checkRestored(restored *Job) {
 func durable(j *Job) *Job {
 	d := *j
 	d.restoredAt, d.missingSince, d.remindedAt, d.keptSince, d.storedAt, d.ending.until = 0, 0, 0, 0, 0, 0
-	d.withheld, d.stoppedBy, d.now, d.effects = false, nil, Now{}, Effects{}
+	d.withheld, d.stopSentTo, d.now, d.effects = false, nil, Now{}, Effects{}
 	d.attendance, d.accounting = attendance{limit: d.attendance.limit}, nil
 	d.stage = map[Stage]Stage{Stopping: Stopping, Ended: Ended, Kept: Ended, Expired: Ended}[d.stage]
 	d.history = history{record: d.history.record, terms: d.history.terms}
 	d.workflows = slices.Clone(d.workflows)
 	for _, w := range d.all() {
-		w.place, w.progress, w.shares = 0, progressMark{}, slices.Clone(w.shares)
+		w.queuePosition, w.progress, w.shares = 0, progressMark{}, slices.Clone(w.shares)
 		for _, x := range w.all() {
 			x.manager = 0
 			if !x.isOpened() {

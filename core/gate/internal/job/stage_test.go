@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 )
 
-// journeys lists the states that may follow each state of a job, independently of the function allowed.
-var journeys = map[protocol.JobState]string{
+// nextStates lists the states that may follow each state of a job, independently of the function allowed.
+var nextStates = map[protocol.JobState]string{
 	protocol.JobUnknown:     "",
 	protocol.JobSubmitted:   "QUEUED DISPATCHING FAILED CANCELLED TIMEOUT",
 	protocol.JobQueued:      "DISPATCHING FAILED CANCELLED TIMEOUT",
@@ -29,7 +29,7 @@ func TestOnlyListedTransitionsAreAllowedAndNoneFromATerminalState(t *testing.T) 
 	states := protocol.JobPartial + 2 // includes an unknown state
 	for from := range states {
 		for to := range states {
-			want := slices.Contains(strings.Fields(journeys[from]), to.String())
+			want := slices.Contains(strings.Fields(nextStates[from]), to.String())
 			require.Equal(t, want, allowed(from, to), "%v -> %v", from, to)
 			if from.Terminal() {
 				require.False(t, allowed(from, to), "%v is a terminal state", from)

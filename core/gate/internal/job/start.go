@@ -45,7 +45,7 @@ func (j *Job) queue(workflows []int) {
 				others = append(others, i)
 			}
 		}
-		j.describe(s)
+		j.fillStart(s)
 		j.effects.Starts, workflows = append(j.effects.Starts, s), others
 	}
 }
@@ -55,17 +55,17 @@ func sameNames(a, b []string) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(name string) bool { return !slices.Contains(b, name) })
 }
 
-// describe fills in the shares and cores of a start. In each datacenter, shares that need cores of their own come
+// fillStart fills in the shares and cores of a start. In each datacenter, shares that need cores of their own come
 // first, and the other shares use the remaining cores together. A job's first start requires the peak number of cores
 // of the whole job, so that the job does not begin in a datacenter that is too small to finish it.
-func (j *Job) describe(s *Start) {
+func (j *Job) fillStart(s *Start) {
 	var shares []*share
 	for _, i := range s.Workflows {
 		w := &j.workflows[i]
 		s.Cores += w.spec.OwnCores()
 		for _, x := range w.all() {
 			s.Involved = s.Involved || x.involved
-			if x.refused == "" {
+			if x.whyRefused == "" {
 				shares = append(shares, x)
 			}
 		}
@@ -91,15 +91,15 @@ func (e Queued) apply(j *Job) {
 	if !e.Missing { // no datacenter is absent or too small
 		j.missingSince = 0
 	}
-	j.remindManagers()
+	j.resendDeadline()
 	why := textfmt.Shorten(e.Why, maxMessage)
 	changed, onlyWaits := false, true // onlyWaits: no other workflow is being dispatched
 	for i, w := range j.all() {
 		switch {
 		case w.phase == phaseDecided: // for example, w was refused, while other workflows of its start continue
 		case slices.Contains(e.Start.Workflows, i):
-			changed = changed || w.place != e.Place || w.message != why
-			w.place, w.message = e.Place, why
+			changed = changed || w.queuePosition != e.Place || w.message != why
+			w.queuePosition, w.message = e.Place, why
 		case w.state == protocol.WorkflowDispatched:
 			onlyWaits = false
 		}
@@ -198,9 +198,9 @@ var ErrInvalid = errors.New("refused")
 
 // giveUp records why a share is not dispatched.
 func (j *Job) giveUp(x *share, why error) {
-	x.refused, x.invalid = why.Error(), errors.Is(why, ErrInvalid)
-	j.degrade(x.refused)
-	j.config.Log().Warn("share not dispatched", "job", j.id, "datacenter", x.datacenter, "why", x.refused)
+	x.whyRefused, x.invalid = why.Error(), errors.Is(why, ErrInvalid)
+	j.noteDegraded(x.whyRefused)
+	j.config.Log().Warn("share not dispatched", "job", j.id, "datacenter", x.datacenter, "why", x.whyRefused)
 }
 
 // open opens the first attempt of every shard of every split. From here on, the gate accepts their entries. A split
@@ -210,16 +210,16 @@ func (j *Job) open(s *Start) {
 	for _, i := range s.Workflows {
 		w := &j.workflows[i]
 		w.openedAt = j.now.Time
-		w.openedBehind, _ = j.accounting.Behind() // how far the workers' clock is behind the job's clock
+		w.openedBehind, _ = j.accounting.WorkerClockLag() // how far the workers' clock is behind the job's clock
 		j.inheritPause(w)
 		for _, x := range w.all() {
-			if x.refused == "" {
+			if x.whyRefused == "" {
 				j.openShare(w, x)
 			}
 		}
 	}
 	if j.pause.on {
-		j.linkChanges() // give the pause to the attempts that were just opened
+		j.applyChangesToPlans() // give the pause to the attempts that were just opened
 	}
 	if j.isRunning() {
 		j.countdown.start(j.now.Time)
@@ -235,7 +235,7 @@ func (j *Job) openShare(w *workflow, x *share) {
 			return
 		}
 	}
-	w.place = 0
+	w.queuePosition = 0
 	j.moveWorkflow(w, protocol.WorkflowRunning, "")
 	if j.state == protocol.JobQueued {
 		j.moveTo(protocol.JobDispatching, "")
@@ -245,14 +245,14 @@ func (j *Job) openShare(w *workflow, x *share) {
 	if j.hasWaited() { // the manager's deadline is stale, and may expire before the load begins
 		call.Requests = slices.Insert(call.Requests, 0, j.deadlineRequest())
 	}
-	j.promise(call)
+	j.callAfterCommit(call)
 }
 
 // sendOpens repeats the openCall of all shares that were opened.
 func (j *Job) sendOpens(w *workflow) {
 	for _, x := range w.all() {
 		if x.isOpened() {
-			j.promise(j.openCall(x))
+			j.callAfterCommit(j.openCall(x))
 		}
 	}
 }
@@ -282,8 +282,9 @@ func (j *Job) measureRule(x *share) *measured.Rule {
 	return &measured.Rule{WarmUp: max(j.spec.WarmUp-w.openedAt.Sub(j.StartedAt())+w.openedBehind, 0)}
 }
 
-// withRules returns the totals of a result with the rule of each workflow, which tells for how long it was measured.
-func (j *Job) withRules(totals *measured.Totals) *measured.Totals {
+// withMeasureRules returns the totals of a result with the rule of each workflow, which tells for how long it was
+// measured.
+func (j *Job) withMeasureRules(totals *measured.Totals) *measured.Totals {
 	if totals == nil || totals.WarmUp == 0 {
 		return totals
 	}

@@ -60,7 +60,7 @@ func TestADispatchKeepsItsTargetAfterItsJobEnds(t *testing.T) {
 	b := accepted(t, nil)
 	// The event Turn says that the gate is about to dispatch a share. The job responds with the dispatch to send.
 	dispatch := b.step(Turn{b.starts[0].Shares[0]}).Answer.Body.(*protocol.Dispatch)
-	b.settle(Request{&protocol.Cancel{}})
+	b.stepAndTick(Request{&protocol.Cancel{}})
 	require.Empty(t, b.workflows[0].shares[0].spec.Target.URL)
 	require.Equal(t, "http://target/", dispatch.Workflow.Target.URL)
 }

@@ -11,9 +11,9 @@ import (
 
 const owner = 5 // the job's fencing token in these tests
 
-// said returns a datacenter's result for a workflow. count numbers the manager's statements, and send numbers the
+// resultOf returns a datacenter's result for a workflow. count numbers the manager's statements, and send numbers the
 // transmissions of one statement.
-func said(count, send uint64, state protocol.EndState) protocol.Result {
+func resultOf(count, send uint64, state protocol.EndState) protocol.Result {
 	return protocol.Result{
 		Job: "j", Workflow: "wf", Datacenter: "dc", Token: owner, Incarnation: 2, Count: count,
 		Send: send, State: state,
@@ -21,7 +21,7 @@ func said(count, send uint64, state protocol.EndState) protocol.Result {
 }
 
 func TestVerdictsOnASecondResult(t *testing.T) {
-	first := said(3, 1, protocol.EndCompleted)
+	first := resultOf(3, 1, protocol.EndCompleted)
 	for _, c := range []struct {
 		name   string
 		second func() protocol.Result
@@ -29,24 +29,24 @@ func TestVerdictsOnASecondResult(t *testing.T) {
 		holds  bool // the second result replaces the first
 	}{
 		{"the same sending", func() protocol.Result { return first }, verdictNetwork, false},
-		{"the same, sent again", func() protocol.Result { return said(3, 2, protocol.EndCompleted) },
+		{"the same, sent again", func() protocol.Result { return resultOf(3, 2, protocol.EndCompleted) },
 			verdictDuplicate, false},
-		{"a later statement", func() protocol.Result { return said(4, 2, protocol.EndFailed) },
+		{"a later statement", func() protocol.Result { return resultOf(4, 2, protocol.EndFailed) },
 			verdictChanged, true},
-		{"an earlier statement", func() protocol.Result { return said(2, 1, protocol.EndFailed) },
+		{"an earlier statement", func() protocol.Result { return resultOf(2, 1, protocol.EndFailed) },
 			verdictSuperseded, false},
 		{"of the manager's successor", func() protocol.Result {
-			r := said(1, 1, protocol.EndLost)
+			r := resultOf(1, 1, protocol.EndLost)
 			r.Incarnation = 3
 			return r
 		}, verdictChanged, true},
 		{"of its predecessor", func() protocol.Result {
-			r := said(9, 1, protocol.EndLost)
+			r := resultOf(9, 1, protocol.EndLost)
 			r.Incarnation = 1
 			return r
 		}, verdictSuperseded, false},
 		{"under an earlier owner", func() protocol.Result {
-			r := said(9, 1, protocol.EndLost)
+			r := resultOf(9, 1, protocol.EndLost)
 			r.Token = owner - 1
 			return r
 		}, verdictStale, false},
@@ -65,7 +65,7 @@ func TestVerdictsOnASecondResult(t *testing.T) {
 }
 
 func TestConflictingResultsAreDecidedByTheirDigest(t *testing.T) {
-	a, b := said(3, 1, protocol.EndCompleted), said(3, 1, protocol.EndFailed)
+	a, b := resultOf(3, 1, protocol.EndCompleted), resultOf(3, 1, protocol.EndFailed)
 	greater := a
 	if digestOf(b) > digestOf(a) {
 		greater = b
@@ -80,7 +80,7 @@ func TestConflictingResultsAreDecidedByTheirDigest(t *testing.T) {
 }
 
 func TestTheDigestCoversEverythingExceptTheSendNumber(t *testing.T) {
-	base := said(3, 1, protocol.EndCompleted)
+	base := resultOf(3, 1, protocol.EndCompleted)
 	again := base
 	again.Send = 99
 	require.Equal(t, digestOf(base), digestOf(again))
@@ -105,7 +105,7 @@ func TestTheDigestCoversEverythingExceptTheSendNumber(t *testing.T) {
 func TestTheResultThatIsKeptDoesNotDependOnTheOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		results := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) protocol.Result {
-			r := said(rapid.Uint64Range(1, 3).Draw(t, "count"), rapid.Uint64Range(1, 3).Draw(t, "send"),
+			r := resultOf(rapid.Uint64Range(1, 3).Draw(t, "count"), rapid.Uint64Range(1, 3).Draw(t, "send"),
 				protocol.EndState(rapid.IntRange(1, 3).Draw(t, "state")))
 			r.Token = owner + rapid.Uint64Range(0, 2).Draw(t, "token") - 1
 			r.Incarnation = rapid.Uint64Range(1, 2).Draw(t, "incarnation")

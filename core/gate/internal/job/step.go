@@ -118,7 +118,7 @@ func (Tick) apply(j *Job) {
 	j.withheld = j.now.Level == backpressure.Reject
 	if j.stage < Ended {
 		next, err := j.accounting.PushClosed(j.now.Time, j.now.Level, j.statusToPush)
-		j.pushFailed(err)
+		j.notePushError(err)
 		j.effects.Wake = min(next, j.nextDecision())
 	} else if j.stage < Expired {
 		j.reconcile() // pushes a revised result if data has arrived after the job's end
@@ -138,7 +138,7 @@ func (j *Job) transition() (changed bool) {
 		return changed
 	}
 	j.requeue()
-	return j.advance() || j.extend() // extend extends the deadline if it is near and the job makes progress.
+	return j.queueReady() || j.extend() // extend extends the deadline if it is near and the job makes progress.
 }
 
 func (e Submitted) apply(j *Job) {
@@ -149,7 +149,7 @@ func (e Submitted) apply(j *Job) {
 			Job: j.id, Token: Token, Known: e.Known, GateBoot: j.config.Boot, Edition: protocol.Edition,
 		}, e.Refusal)
 	case e.Refusal == nil:
-		j.effects.Refusal = j.unconfirmed("job %s is accepted, but may not be stored")
+		j.effects.Refusal = j.unstoredError("job %s is accepted, but may not be stored")
 	default:
 		j.effects.Refusal = refusal
 	}
@@ -193,7 +193,7 @@ func (e Entries) apply(j *Job) {
 	default:
 		j.synchronize(e)
 		if isCurrent {
-			j.accounting.Heard(e.Datacenter, j.now.Time)
+			j.accounting.NoteContact(e.Datacenter, j.now.Time)
 		}
 		if marks := j.accounting.Apply(e.Reports, Token, j.now.Time); len(marks) > 0 {
 			j.effects.Answer.Body = &protocol.Marks{Marks: marks} // not urgent: marks can wait for the next checkpoint
@@ -217,9 +217,10 @@ func (j *Job) cannotPromise() error {
 	return rpc.Errorf(rpc.Busy, "the gate cannot write its ledger: %v", j.now.Failure)
 }
 
-// unconfirmed returns the response to a request that the job has applied, while the ledger cannot be written. Its code
-// is indefinite, because rpc.Busy would tell the client that the request has had no effect. format takes the job's id.
-func (j *Job) unconfirmed(format string) error {
+// unstoredError returns the response to a request that the job has applied, while the ledger cannot be written. Its
+// code is indefinite, because rpc.Busy would tell the client that the request has had no effect. format takes the job's
+// id.
+func (j *Job) unstoredError(format string) error {
 	text := fmt.Sprintf(format, j.id) + ": the gate cannot write its ledger"
 	if j.now.Failure != nil {
 		text += ": " + j.now.Failure.Error()

@@ -73,7 +73,7 @@ func (j *Job) closeAttempt(in *protocol.CloseStream) (*protocol.StreamClosed, er
 func (j *Job) reportLoss(closing stats.Closing, why string) {
 	text := fmt.Sprintf("%s in %s lost at %s: %s", closing.Source.Worker, closing.Stream.Datacenter,
 		j.now.Time.Wall().Format(time.TimeOnly), why)
-	j.degrade(text)
+	j.noteDegraded(text)
 	j.config.Log().Warn("attempt lost", "stream", closing.Stream.String(), "worker", closing.Source.Worker,
 		"last", closing.Last, "why", why)
 	if j.spec.LostWorkers == protocol.LostFail && j.stage < Stopping {
@@ -130,7 +130,7 @@ func (j *Job) openSuccessor(in *protocol.NextAttempt) (*protocol.NextOpened, err
 		return nil, rpc.Errorf(rpc.Conflict, "%v", err)
 	}
 	x.attempts[next.Shard]++
-	j.degrade(fmt.Sprintf("%s runs the rest of shard %d of %s in %s from %s",
+	j.noteDegraded(fmt.Sprintf("%s runs the rest of shard %d of %s in %s from %s",
 		in.Worker, next.Shard, next.Workflow, next.Datacenter, j.now.Time.Wall().Format(time.TimeOnly)))
 	j.pushStatus()
 	return j.nextOpened(next), nil

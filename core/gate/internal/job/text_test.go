@@ -20,10 +20,10 @@ func TestALongTextIsCutAtACharacter(t *testing.T) {
 // A manager may report texts of any length. What the gate passes on must fit in a message, or no client gets any later
 // push.
 func TestPushesFitInAMessageWhateverAManagerReports(t *testing.T) {
-	b, long := running(t, nil), strings.Repeat("x", 5<<20)
-	closing, result := b.closing(), b.result(protocol.EndFailed)
+	b, long := runningJob(t, nil), strings.Repeat("x", 5<<20)
+	closing, result := b.closeRequest(), b.result(protocol.EndFailed)
 	closing.Reason, result.Error = long, long
-	b.settle(Request{closing}, Request{result}) // handles each request, and then a tick
+	b.stepAndTick(Request{closing}, Request{result}) // handles each request, and then a tick
 	require.Equal(t, protocol.JobFailed, b.state)
 	require.Less(t, b.accounting.Pushes.Bytes(), 100<<10)
 }
@@ -31,7 +31,7 @@ func TestPushesFitInAMessageWhateverAManagerReports(t *testing.T) {
 func TestLinesOfAStatusAreBounded(t *testing.T) {
 	j := &Job{}
 	for i := range 150 {
-		j.degrade(fmt.Sprint(i)) // adds a line to JobStatus.Degraded
+		j.noteDegraded(fmt.Sprint(i)) // adds a line to JobStatus.Degraded
 	}
 	require.Len(t, j.degraded, maxDegraded)
 	require.Equal(t, "98", j.degraded[98])

@@ -32,7 +32,7 @@ type View struct {
 // View returns the job as it is now.
 func (j *Job) View() *View {
 	v := &View{
-		Stage: j.stage, Spec: j.spec, AcceptedAt: j.acceptedAt, lag: j.lag,
+		Stage: j.stage, Spec: j.spec, AcceptedAt: j.acceptedAt, lag: j.missedAge,
 		totals: j.accounting.Totals, observer: j.config.Observer, record: j.history.record,
 	}
 	// Context is the version of the values that the job's workflows have provided to later workflows.
@@ -44,7 +44,7 @@ func (j *Job) View() *View {
 	_, v.Base.MaxWait = j.maxWait()
 	for i, w := range j.all() {
 		v.Base.Workflows[i] = protocol.WorkflowStatus{Name: w.spec.Name, State: w.state, Message: w.message}
-		v.Base.Place = cmp.Or(v.Base.Place, w.place)
+		v.Base.Place = cmp.Or(v.Base.Place, w.queuePosition)
 	}
 	if j.state.Terminal() {
 		v.Base.Elapsed, v.Base.Waited = j.age(j.endedAt), j.waited(j.endedAt)
@@ -106,8 +106,8 @@ func (j *Job) statusToPush() *protocol.JobStatus {
 
 func (j *Job) pushStatus() { j.push(protocol.Push{Status: j.statusToPush()}) }
 
-// pushFailed records that a push of windows was incomplete. It does nothing if err is nil.
-func (j *Job) pushFailed(err error) {
+// notePushError records that a push of windows was incomplete. It does nothing if err is nil.
+func (j *Job) notePushError(err error) {
 	if err != nil {
 		j.config.Note(fact.PushFailed{Job: j.id, Why: err.Error()})
 		j.config.Log().Warn("push failed", "job", j.id, "error", err)
@@ -118,8 +118,8 @@ func (j *Job) pushFailed(err error) {
 // maxDegraded bounds JobStatus.Degraded, which every push of a status carries.
 const maxDegraded = 100
 
-// degrade adds a line to JobStatus.Degraded. Lines beyond the bound are only counted.
-func (j *Job) degrade(text string) {
+// noteDegraded adds a line to JobStatus.Degraded. Lines beyond the bound are only counted.
+func (j *Job) noteDegraded(text string) {
 	if len(j.degraded) < maxDegraded-1 {
 		j.degraded = append(j.degraded, text)
 		return
@@ -145,7 +145,7 @@ func (j *Job) pushResult() {
 		r.Workflows = append(r.Workflows, j.workflowResult(w))
 	}
 	j.accounting.CountJob(r, j.plans())
-	r.Measured = j.withRules(r.Measured)
+	r.Measured = j.withMeasureRules(r.Measured)
 	r.Incident = j.recordResult(r)
 	sum := &r.Books.Sum // Books is the job's accounting. It is Balanced if each planned arrival is accounted for.
 	j.config.Note(fact.Ended{

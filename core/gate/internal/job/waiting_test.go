@@ -19,16 +19,16 @@ import (
 // Turn says that the gate is about to dispatch a share. The function second changes the job's plan by adding a workflow
 // that waits for the first, and the function longer by making the load last 40 s.
 func TestAJobIsQueuedOnlyWhileNoWorkflowIsBeingDispatched(t *testing.T) {
-	b := accepted(t, second)
-	b.settle(Turn{b.starts[0].Shares[0]})
+	b := accepted(t, addSecondWorkflow)
+	b.stepAndTick(Turn{b.starts[0].Shares[0]})
 	require.Equal(t, protocol.JobDispatching, b.state)
-	b.settle(Queued{Start: &Start{Workflows: []int{1}}, Place: 1, Why: "no room"})
+	b.stepAndTick(Queued{Start: &Start{Workflows: []int{1}}, Place: 1, Why: "no room"})
 	require.Equal(t, protocol.JobDispatching, b.state)
 	b.checkPushed()
 	for place, why := range []string{"no room", "no workers"} {
 		before := b.accounting.Pushes.Last()
 		for range 2 {
-			b.settle(Queued{Start: b.starts[0], Place: uint32(place + 1), Why: why})
+			b.stepAndTick(Queued{Start: b.starts[0], Place: uint32(place + 1), Why: why})
 		}
 		require.Equal(t, protocol.JobQueued, b.state)
 		require.Equal(t, why, b.message)
@@ -38,9 +38,9 @@ func TestAJobIsQueuedOnlyWhileNoWorkflowIsBeingDispatched(t *testing.T) {
 	status := b.View().Status(b.world.Time.Add(time.Second), backpressure.None)
 	require.Equal(t, []time.Duration{6 * time.Second, 6 * time.Second}, []time.Duration{status.Elapsed, status.Waited})
 
-	b.settle(Request{&protocol.Cancel{Reason: "enough"}})
+	b.stepAndTick(Request{&protocol.Cancel{Reason: "enough"}})
 	require.Zero(t, b.status().Place)
-	b.settle(Queued{Start: b.starts[0], Place: 3, Why: "too late"})
+	b.stepAndTick(Queued{Start: b.starts[0], Place: 3, Why: "too late"})
 	b.wait(time.Second)
 	require.Zero(t, b.status().Place)
 	require.Equal(t, 5*time.Second, b.status().Waited)
@@ -48,38 +48,38 @@ func TestAJobIsQueuedOnlyWhileNoWorkflowIsBeingDispatched(t *testing.T) {
 }
 
 func TestTheQueueWaitIsShorterOnlyWhileADatacenterIsAbsentOrTooSmall(t *testing.T) {
-	b := accepted(t, second)
+	b := accepted(t, addSecondWorkflow)
 	queued := func(missing bool) time.Duration {
-		b.settle(Queued{Start: b.starts[0], Place: 1, Why: "waiting", Missing: missing})
+		b.stepAndTick(Queued{Start: b.starts[0], Place: 1, Why: "waiting", Missing: missing})
 		return b.status().MaxWait
 	}
 	require.Equal(t, time.Minute, queued(true))
 	require.Equal(t, time.Hour, queued(false))
 	require.Equal(t, time.Minute, queued(true))
-	b.settle(Turn{b.starts[0].Shares[0]}, b.split())
+	b.stepAndTick(Turn{b.starts[0].Shares[0]}, b.split())
 	require.Equal(t, time.Hour, b.status().MaxWait)
 }
 
 // deadlinesSent counts the calls that sent the job's deadline to a manager, and clears the recorded effects.
 func (b *rig) deadlinesSent() (n int) {
-	for _, effects := range b.done {
+	for _, effects := range b.allEffects {
 		for _, call := range effects.Calls {
 			if call.Requests[0].Method == protocol.MethodExtend {
 				n++
 			}
 		}
 	}
-	b.done = nil
+	b.allEffects = nil
 	return n
 }
 
 // While a job waits in the queue, the gate resends its deadline to the managers at intervals of half the deadline.
 func TestManagersOfAWaitingJobGetItsDeadlineTwicePerDeadline(t *testing.T) {
-	b := running(t, second)
+	b := runningJob(t, addSecondWorkflow)
 	b.wait(20 * time.Second)
 	b.complete()
 	for range 50 {
-		b.settle(Queued{Start: b.starts[1], Place: 1, Why: "no room"})
+		b.stepAndTick(Queued{Start: b.starts[1], Place: 1, Why: "no room"})
 		b.wait(time.Second)
 	}
 	require.Equal(t, 40*time.Second, b.left(), "the deadline stands still")
@@ -101,30 +101,30 @@ func TestATickWakesAtTheNextThingThatIsDue(t *testing.T) {
 		"an extension": {func(p *Plan) { p.Spec.Extensions = 1 }, nil, 58 * time.Second},
 		"attendance":   {func(p *Plan) { p.Unattended = time.Hour }, nil, attendanceInterval},
 		"being stuck":  {func(p *Plan) { p.Spec.Stuck = 5 * time.Second }, nil, 6100 * time.Millisecond},
-		"a window":     {nil, func(b *rig) []Event { return []Event{b.entry(false)} }, 1300 * time.Millisecond},
+		"a window":     {nil, func(b *rig) []Event { return []Event{b.nextEntry(false)} }, 1300 * time.Millisecond},
 		"a cancel":     {nil, func(*rig) []Event { return []Event{Request{&protocol.Cancel{}}} }, 10 * time.Second},
 		"the retention": {nil, func(b *rig) []Event {
-			return []Event{b.entry(true), Request{b.result(protocol.EndCompleted)}}
+			return []Event{b.nextEntry(true), Request{b.result(protocol.EndCompleted)}}
 		}, 10 * time.Minute},
 	} {
-		b := running(t, c.change)
+		b := runningJob(t, c.change)
 		if c.events != nil {
-			b.settle(c.events(b)...)
+			b.stepAndTick(c.events(b)...)
 		}
 		require.Equal(t, c.want, b.step(Tick{}).Wake.Sub(start), name)
 	}
 }
 
 func TestAnEndedJobNeedsNoTickUntilItIsStored(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	b.world.Stored = 0 // The ledger has none of the job's pushes.
 	b.complete()
 	require.Equal(t, accounting.Never, b.step(Tick{}).Wake)
 }
 
 func TestACancelReplacesAFailureWithoutWaitingLongerOrEndingTwice(t *testing.T) {
-	b := running(t, func(p *Plan) { p.Spec.LostWorkers = protocol.LostFail })
-	b.settle(Request{b.closing()})
+	b := runningJob(t, func(p *Plan) { p.Spec.LostWorkers = protocol.LostFail })
+	b.stepAndTick(Request{b.closeRequest()})
 	b.wait(4 * time.Second)
 	require.Empty(t, b.step(Request{&protocol.Cancel{}}).Calls)
 	b.checkPushed()
@@ -157,13 +157,13 @@ func TestMessagesAgeWhileTheyWaitToBeSent(t *testing.T) {
 
 // The request that hands a job to a new manager (an adoption) describes closed attempts and their successors.
 func TestAnAdoptionHasWhatASuccessorAndAClosedAttemptNeed(t *testing.T) {
-	b := running(t, longer)
+	b := runningJob(t, longer)
 	adopted := func() protocol.AdoptedAttempt {
 		return b.step(ManagerReplaced{"dc"}).Calls[0].Requests[0].Body.(*protocol.Adopt).Shares[0].Attempts[0]
 	}
-	require.NoError(t, b.set(protocol.Change{Rate: load.PerSecond(5)}))
+	require.NoError(t, b.requestChange(protocol.Change{Rate: load.PerSecond(5)}))
 	b.wait(10 * time.Second)
-	b.settle(Request{b.closing()})
+	b.stepAndTick(Request{b.closeRequest()})
 	closed := adopted()
 	require.True(t, closed.Closed && closed.Next)
 	require.Equal(t, 30*time.Second, closed.Left)
@@ -178,9 +178,9 @@ func TestAnAdoptionHasWhatASuccessorAndAClosedAttemptNeed(t *testing.T) {
 }
 
 func TestTheChangesOfAJobAreBounded(t *testing.T) {
-	b := running(t, longer)
+	b := runningJob(t, longer)
 	b.changes = make([]protocol.WorkflowChange, maxChanges)
-	require.ErrorContains(t, b.set(pause), "were changed 1024 times")
+	require.ErrorContains(t, b.requestChange(pause), "were changed 1024 times")
 }
 
 func TestPlannedRequestsAreUnknownIfTheyAreUnknownForOneWorkflow(t *testing.T) {
@@ -204,7 +204,7 @@ func TestEveryStoredFieldIsRestored(t *testing.T) {
 	require.NoError(t, wire.UnmarshalStored(wire.Marshal(full), restored))
 	// These fields are not stored: they follow from the plan, or they matter only to the gate process that set them.
 	w, x := &full.workflows[0], &full.workflows[0].shares[0]
-	w.spec, w.place, w.progress, x.job, x.datacenter, x.manager = nil, 0, progressMark{}, "", "", 0
+	w.spec, w.queuePosition, w.progress, x.job, x.datacenter, x.manager = nil, 0, progressMark{}, "", "", 0
 	full.id, full.spec, full.acceptedAt, full.stage, full.withheld, full.attendance = "", nil, 0, 0, false, attendance{}
 	full.restoredAt, full.missingSince, full.remindedAt, full.keptSince, full.storedAt = 0, 0, 0, 0, 0
 	full.unqueued = nil
@@ -213,9 +213,9 @@ func TestEveryStoredFieldIsRestored(t *testing.T) {
 }
 
 func TestAStateThatDoesNotFitItsPlanIsNotRestored(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	for want, change := range map[string]func(*Plan, *Config){
-		"1 workflows, expected 2": func(p *Plan, _ *Config) { second(p) },
+		"1 workflows, expected 2": func(p *Plan, _ *Config) { addSecondWorkflow(p) },
 		"1 shares, expected 2":    func(p *Plan, _ *Config) { p.Spec.Datacenters = []string{"dc", "far"} },
 		"windows: size":           func(_ *Plan, c *Config) { c.Windows.Size = 0 },
 	} {
@@ -227,7 +227,7 @@ func TestAStateThatDoesNotFitItsPlanIsNotRestored(t *testing.T) {
 }
 
 func TestAJobThatHasEndedKeepsNoRequests(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	b.complete()
 	require.Zero(t, b.workflows[0].shares[0].spec.Target)
 	b.restart()
@@ -237,7 +237,7 @@ func TestAJobThatHasEndedKeepsNoRequests(t *testing.T) {
 func TestWorkflowsStartTogetherOnlyIfTheyWaitForTheSameOnes(t *testing.T) {
 	b := accepted(t, func(p *Plan) {
 		for range 3 {
-			second(p)
+			addSecondWorkflow(p)
 		}
 		for i, after := range [][]string{{"wf"}, nil, {"wf"}} {
 			p.Spec.Workflows[i+1].Name, p.Spec.Workflows[i+1].After = fmt.Sprint("w", i+1), after
@@ -250,9 +250,9 @@ func TestWorkflowsStartTogetherOnlyIfTheyWaitForTheSameOnes(t *testing.T) {
 }
 
 func TestACompletedAttemptWithoutItsLastEntryDoesNotEndTheJob(t *testing.T) {
-	b := running(t, nil)
+	b := runningJob(t, nil)
 	result := b.result(protocol.EndCompleted)
 	result.Attempts[0].State = protocol.EndCompleted
-	b.settle(Request{b.closing()}, Request{result})
+	b.stepAndTick(Request{b.closeRequest()}, Request{result})
 	require.Equal(t, protocol.JobRunning, b.state, "the manager is about to report the attempt as lost")
 }

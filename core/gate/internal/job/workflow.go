@@ -25,9 +25,9 @@ type workflow struct {
 	shares       []share
 
 	// Not stored.
-	spec     *protocol.WorkflowSpec // without request definitions
-	place    uint32                 // the workflow's position in the queue
-	progress progressMark           // the progress of the workflow's load
+	spec          *protocol.WorkflowSpec // without request definitions
+	queuePosition uint32                 // the workflow's position in the queue
+	progress      progressMark           // the progress of the workflow's load
 }
 
 // Fields implements wire.Message.
@@ -46,11 +46,11 @@ func (w *workflow) Fields(c *wire.Coder) {
 
 // share is a workflow's part in one datacenter.
 type share struct {
-	involved bool            // its manager may have allocated cores for it
-	split    *protocol.Split // how the manager has divided the share into shards, one for each worker
-	refused  string          // why it was not dispatched, once that is final
-	invalid  bool            // it was refused as invalid
-	attempts []uint64        // number of each shard's current attempt; empty until attempts are opened
+	involved   bool            // its manager may have allocated cores for it
+	split      *protocol.Split // how the manager has divided the share into shards, one for each worker
+	whyRefused string          // why it was not dispatched, once that is final
+	invalid    bool            // it was refused as invalid
+	attempts   []uint64        // number of each shard's current attempt; empty until attempts are opened
 	// The datacenter's latest result.
 	statement
 	whole    bool // the result names the current attempts, and each has its final entry or is closed
@@ -66,7 +66,7 @@ type share struct {
 func (x *share) Fields(c *wire.Coder) {
 	c.Bool(1, &x.involved)
 	wire.Optional(c, 2, &x.split)
-	c.String(3, &x.refused)
+	c.String(3, &x.whyRefused)
 	c.Uint64s(4, &x.attempts)
 	c.Bool(5, &x.received)
 	wire.Nested(c, 6, &x.result)
@@ -184,9 +184,9 @@ func (j *Job) countsDown() bool {
 	return hasGivenUp && hasUndecided || j.isRunning()
 }
 
-// advance queues the workflows whose dependencies have completed. It skips each workflow with a dependency that ended
-// without completing.
-func (j *Job) advance() (changed bool) {
+// queueReady queues the workflows whose dependencies have completed. It skips each workflow with a dependency that
+// ended without completing.
+func (j *Job) queueReady() (changed bool) {
 	var ready []int
 	for i, w := range j.all() {
 		if w.phase != phaseBlocked {
@@ -225,6 +225,6 @@ func (j *Job) dependencies(w *workflow) (complete bool, broken *workflow) {
 
 // skip gives a workflow that never started its final outcome.
 func (j *Job) skip(w *workflow, end protocol.EndState, why string) {
-	j.degrade(fmt.Sprintf("workflow %s did not start: %s", w.spec.Name, why))
+	j.noteDegraded(fmt.Sprintf("workflow %s did not start: %s", w.spec.Name, why))
 	j.conclude(w, end, why)
 }

@@ -34,12 +34,12 @@ func fitResult(r *protocol.JobResult, limit int) {
 		}},
 		{"the results of single workflows", func() { r.Workflows = nil }},
 	} {
-		before := size(r)
+		before := encodedSize(r)
 		if before <= limit {
 			return
 		}
 		detail.drop()
-		if size(r) == before {
+		if encodedSize(r) == before {
 			continue // the result did not have this detail
 		}
 		r.Message = strings.TrimPrefix(r.Message+"; too large for one message: "+detail.name+" was left out", "; ")
@@ -49,23 +49,23 @@ func fitResult(r *protocol.JobResult, limit int) {
 // Strip makes a window fit in a push, and returns its size. Over the limit, it loses its steps and failures, then its
 // quantiles, which the error reports. It keeps its counts.
 func Strip(w *stats.Window, limit int) (bytes int, err error) {
-	bytes = size(w)
+	bytes = encodedSize(w)
 	if bytes <= limit {
 		return bytes, nil
 	}
 	for i := range w.Parts {
 		w.Parts[i].Tally.Steps, w.Parts[i].Tally.Failures = nil, nil // the job's result still has them
 	}
-	bytes = size(w)
+	bytes = encodedSize(w)
 	if bytes <= limit {
 		return bytes, nil
 	}
 	for i := range w.Parts {
 		w.Parts[i].Tally.Measures = stats.Measures{}
 	}
-	return size(w), fmt.Errorf(
+	return encodedSize(w), fmt.Errorf(
 		"window %d: %d bytes, limit %d: window over the push limit, pushed without its quantiles",
 		w.K, bytes, limit) // K is the index of the window.
 }
 
-func size(m wire.Message) int { return len(wire.Marshal(m)) }
+func encodedSize(m wire.Message) int { return len(wire.Marshal(m)) }

@@ -15,14 +15,14 @@ import (
 
 // Log is the pushes of one job.
 type Log struct {
-	job       string
-	maxPushes int
-	maxBytes  int
-	first     uint64 // number of kept[0]; numbers start at 1
-	kept      []loggedPush
-	bytes     int            // the total size of the kept pushes; see loggedPush.size
-	missed    []missedWindow // windows in dropped pushes, by number
-	stored    stored         // which pushes the ledger has
+	job           string
+	maxPushes     int
+	maxBytes      int
+	first         uint64 // number of kept[0]; numbers start at 1
+	kept          []loggedPush
+	bytes         int            // the total size of the kept pushes; see loggedPush.size
+	missedWindows []missedWindow // windows in dropped pushes, by number
+	stored        stored         // which pushes the ledger has
 }
 
 // loggedPush is an encoded push, and the counts of its windows.
@@ -71,7 +71,7 @@ func (l *Log) Add(push *protocol.Push) []byte {
 	if push.Final != nil {
 		fitResult(push.Final, resultLimit)
 	}
-	if push.Result != nil && size(push.Result) > resultLimit {
+	if push.Result != nil && encodedSize(push.Result) > resultLimit {
 		push.Result.ByDatacenter, push.Result.Steps, push.Result.Failures = nil, nil, nil // the sums stay
 	}
 	push.Number = l.Last() + 1
@@ -100,17 +100,17 @@ func (l *Log) shrink(maxPushes, maxBytes int) {
 	for len(l.kept) > 1 && (len(l.kept) > maxPushes || l.bytes > maxBytes) {
 		oldest := l.kept[0]
 		for _, w := range oldest.windows {
-			l.missed = append(l.missed, missedWindow{l.first, w})
+			l.missedWindows = append(l.missedWindows, missedWindow{l.first, w})
 		}
 		l.bytes -= oldest.size()
 		l.kept[0] = loggedPush{} // free its memory
 		l.kept = l.kept[1:]
 		l.first++
 	}
-	if maxMissed := max(minMissed, l.maxBytes/missedShare/windowCountsSize); len(l.missed) > 2*maxMissed {
+	if maxMissed := max(minMissed, l.maxBytes/missedShare/windowCountsSize); len(l.missedWindows) > 2*maxMissed {
 		newest := l.newest()
-		l.missed = slices.DeleteFunc(l.missed, func(m missedWindow) bool { return m.number < newest[m.K] })
-		l.missed = l.missed[max(0, len(l.missed)-maxMissed):]
+		l.missedWindows = slices.DeleteFunc(l.missedWindows, func(m missedWindow) bool { return m.number < newest[m.K] })
+		l.missedWindows = l.missedWindows[max(0, len(l.missedWindows)-maxMissed):]
 	}
 }
 
@@ -118,7 +118,7 @@ func (l *Log) shrink(maxPushes, maxBytes int) {
 // not needed: a client that missed an earlier push has missed the last push, too.
 func (l *Log) newest() map[int64]uint64 {
 	newest := map[int64]uint64{}
-	for _, m := range l.missed {
+	for _, m := range l.missedWindows {
 		newest[m.K] = m.number
 	}
 	return newest
@@ -186,12 +186,12 @@ func (l *Log) gap(from, to uint64, maxBytes int) *protocol.Gap {
 		}
 	}
 	gap := protocol.Gap{From: from, To: to}
-	for _, m := range l.missed {
+	for _, m := range l.missedWindows {
 		if number, lost := newest[m.K]; lost && m.number == number && number >= from {
 			gap.Windows = append(gap.Windows, m.WindowCounts)
 		}
 	}
-	for len(gap.Windows) > 0 && size(&gap) > maxBytes {
+	for len(gap.Windows) > 0 && encodedSize(&gap) > maxBytes {
 		gap.Windows = gap.Windows[(len(gap.Windows)+1)/2:]
 	}
 	return &gap

@@ -124,7 +124,7 @@ func TestEverySubscriberGetsEveryNumberOnceOrAGap(t *testing.T) {
 			require.Equal(t, bytes, l.bytes)
 			require.True(t, bytes <= maxBytes || len(l.kept) == 1)
 			// minMissed is how many windows of dropped pushes a log remembers, unless its byte limit allows more.
-			require.LessOrEqual(t, len(l.missed), 2*minMissed)
+			require.LessOrEqual(t, len(l.missedWindows), 2*minMissed)
 		}
 		for seen < l.Last() {
 			take(3)
@@ -195,7 +195,7 @@ func TestAResultThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
 	fits := r
 	fitResult(&fits, resultLimit)
 	require.Equal(t, r, fits)
-	fitResult(&r, size(&r)-1)
+	fitResult(&r, encodedSize(&r)-1)
 	require.Empty(t, r.Books.Lines)
 	require.Len(t, r.Lost, 1000)
 	require.Equal(t, "a datacenter failed; too large for one message: the accounting of single shards was left out",
@@ -235,7 +235,7 @@ func TestARestoredPushLogAnswersTheSame(t *testing.T) {
 			for after := range l.Last() + 1 {
 				require.Equal(t, read(t, &l, after, 100), read(t, &restored, after, 100), "after %d", after)
 			}
-			require.LessOrEqual(t, len(records), len(l.kept)+len(l.missed))
+			require.LessOrEqual(t, len(records), len(l.kept)+len(l.missedWindows))
 		}
 		for _, r := range l.Removal() {
 			delete(records, r.Number)
@@ -267,10 +267,10 @@ func TestAWindowLosesItsStepsAndThenItsQuantilesToFit(t *testing.T) {
 	for _, want := range []stats.Window{detailed, measured, counted} {
 		w := detailed
 		w.Parts = slices.Clone(w.Parts)
-		bytes, err := Strip(&w, size(&want))
+		bytes, err := Strip(&w, encodedSize(&want))
 		require.Equal(t, want, w)
-		require.Equal(t, size(&want), bytes)
-		require.Equal(t, size(&want) == size(&counted), err != nil)
+		require.Equal(t, encodedSize(&want), bytes)
+		require.Equal(t, encodedSize(&want) == encodedSize(&counted), err != nil)
 	}
 }
 

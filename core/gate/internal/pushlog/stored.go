@@ -27,7 +27,7 @@ type stored struct {
 // these counts instead, in a protocol.Gap.
 func (l *Log) Changes() (changes []Record) {
 	s, dropped, oldest := l.stored, map[uint64][]protocol.WindowCounts{}, l.first
-	for _, m := range l.missed {
+	for _, m := range l.missedWindows {
 		oldest = min(oldest, m.number)
 		if m.number >= s.whole {
 			dropped[m.number] = append(dropped[m.number], m.WindowCounts)
@@ -68,7 +68,7 @@ func (l *Log) Restore(records []Record) error {
 		}
 		if push.Gap != nil {
 			for _, w := range push.Gap.Windows {
-				l.missed = append(l.missed, missedWindow{r.Number, w})
+				l.missedWindows = append(l.missedWindows, missedWindow{r.Number, w})
 			}
 			continue
 		}

@@ -14,9 +14,9 @@ import (
 // watched returns a queue with one start (a set of workflows that begin together) for each of the jobs a, b and c, in
 // one datacenter. It also returns a function that returns the jobs that were woken since its last call.
 func watched() (q *Queue, starts []*Start, woken func() string) {
-	q, jobs := roomy(), ""
+	q, jobs := fourCoreQueue(), ""
 	for i := range uint64(3) {
-		s := line(i, 0, 1, "x") // the start of the i-th job: priority 0, one core, in datacenter "x"
+		s := newStart(i, 0, 1, "x") // the start of the i-th job: priority 0, one core, in datacenter "x"
 		s.Wake = func() { jobs += s.Job.ID }
 		starts = append(starts, s)
 		q.Add(s)
@@ -64,19 +64,19 @@ func TestOnlyTheStartsThatAChangeAffectsAreWoken(t *testing.T) {
 func TestAStartIsOvertakenOnlyAfterItsRequestWasRefused(t *testing.T) {
 	q, starts, _ := watched()
 	q.Turn(starts[0])
-	q.Add(line(3, 9, 1, "x"))
-	require.Equal(t, "a", begun(q))
+	q.Add(newStart(3, 9, 1, "x"))
+	require.Equal(t, "a", jobsWithTurn(q))
 	require.Empty(t, q.Refused(starts[0], "x"))
-	require.Equal(t, "d", begun(q))
+	require.Equal(t, "d", jobsWithTurn(q))
 }
 
 func TestATargetBecomesExclusiveOnceOneOfItsJobsDoesNotShare(t *testing.T) {
 	sharing, exclusive := &Job{ShareTarget: true}, &Job{}
 	c := claims{}
-	c.target("t", sharing)
-	c.target("t", sharing)
+	c.addTarget("t", sharing)
+	c.addTarget("t", sharing)
 	require.False(t, c.excludes("t", sharing))
-	c.target("t", exclusive)
+	c.addTarget("t", exclusive)
 	require.True(t, c.excludes("t", sharing))
 }
 
@@ -91,10 +91,10 @@ func TestTheQueueRemembersABoundedNumberOfGroups(t *testing.T) {
 }
 
 func TestOfTwoStartsThatBecomeReadyTogetherOnlyOneTakesTheirTarget(t *testing.T) {
-	a, b := line(0, 0, 1, "x"), line(1, 0, 1, "y")
+	a, b := newStart(0, 0, 1, "x"), newStart(1, 0, 1, "y")
 	a.Job.Targets, b.Job.Targets = []string{"t"}, []string{"t"}
 	var seen roletest.Recorder
-	q := roomy(a, b)
+	q := fourCoreQueue(a, b)
 	q.Note = seen.Note
 	q.Update()
 	require.Equal(t, waitTarget, b.why)
@@ -117,12 +117,12 @@ func TestALostTurnIsNotedBeforeAnotherStartBegins(t *testing.T) {
 			notes = append(notes, fmt.Sprint(f.Job, " waits at ", f.Place))
 		}
 	}
-	q.Add(line(3, 9, 1, "x"))
+	q.Add(newStart(3, 9, 1, "x"))
 	require.Equal(t, []string{"a waits at 1", "b waits at 2", "c waits at 3", "d begins"}, notes)
 }
 
 func TestTheFirstJobsOfAllGroupsWaitBeforeTheSecondOnes(t *testing.T) {
-	q := roomy()
+	q := fourCoreQueue()
 	submit := submitter(q)
 	for _, group := range "aaabbc" {
 		submit(string(group), 0, "x")

@@ -56,11 +56,11 @@ func TestWhenWaitingJobsWillProbablyStart(t *testing.T) {
 
 // The estimate is the same whether the manager has refused the job for lack of cores, or has not responded yet.
 func TestAJobKeepsItsEstimateWhileItsManagerIsAsked(t *testing.T) {
-	running := []Booking{{Job: line(0, 0, 4, "x").Job, Cores: 4, Until: time.Minute}}
+	running := []Booking{{Job: newStart(0, 0, 4, "x").Job, Cores: 4, Until: time.Minute}}
 	for _, refused := range []bool{true, false} {
-		first := line(1, 0, 4, "x")
+		first := newStart(1, 0, 4, "x")
 		first.lacksRoom, first.Nth = refused, 1 // the job's first workflow waits for its second workflow
-		q := roomy(first, line(2, 0, 4, "x"))
+		q := fourCoreQueue(first, newStart(2, 0, 4, "x"))
 		q.Update()
 		got := q.StartsIn(running, func(j *Job) (Booking, bool) {
 			return Booking{Job: j, Cores: 4, Until: time.Hour}, true

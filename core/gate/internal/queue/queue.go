@@ -97,7 +97,7 @@ func (q *Queue) updateTurns() (changed []*Start, taken []hold) {
 	// turn.
 	running, earlier := claims{}, claims{}
 	for _, h := range q.holds {
-		running.target(h.target, h.job)
+		running.addTarget(h.target, h.job)
 	}
 	place := uint32(0)
 	for _, s := range q.starts {
@@ -106,7 +106,7 @@ func (q *Queue) updateTurns() (changed []*Start, taken []hold) {
 		s.hasTurn = s.HoldsCores || s.why == waitNothing
 		if s.hasTurn {
 			for _, h := range q.take(s.Job) {
-				running.target(h.target, h.job)
+				running.addTarget(h.target, h.job)
 				taken = append(taken, h)
 			}
 			if s.lacksRoom {
@@ -233,12 +233,12 @@ func (c claims) start(s *Start) {
 		c[datacenterKey(dc)] = claim{job: s.Job}
 	}
 	for _, target := range s.Job.Targets {
-		c.target(target, s.Job)
+		c.addTarget(target, s.Job)
 	}
 }
 
-// target records that a job claims a target.
-func (c claims) target(target string, j *Job) {
+// addTarget records that a job claims a target.
+func (c claims) addTarget(target string, j *Job) {
 	before, known := c[target]
 	if !known {
 		c[target] = claim{job: j, shared: j.ShareTarget}

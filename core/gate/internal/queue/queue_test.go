@@ -11,22 +11,23 @@ import (
 	_ "github.com/windtunnel/windtunnel/internal/dev/rapidseed"
 )
 
-// line returns the only start of a new job. A start is a set of workflows that wait in the queue and begin together.
-// The job's ID is a letter: "a" for order 0.
-func line(order uint64, priority uint32, cores uint32, datacenters ...string) *Start {
+// newStart returns the only start of a new job. A start is a set of workflows that wait in the queue and begin
+// together. The job's ID is a letter: "a" for order 0.
+func newStart(order uint64, priority uint32, cores uint32, datacenters ...string) *Start {
 	j := &Job{ID: string(rune('a' + order)), Order: order, Priority: priority, Datacenters: datacenters}
 	return &Start{Job: j, Workflow: "wf", Cores: cores, Wake: func() {}}
 }
 
-// roomy returns a queue with four cores in every datacenter. Room.There means that a datacenter accepts new work.
-func roomy(starts ...*Start) *Queue {
+// fourCoreQueue returns a queue with four cores in every datacenter. Room.There means that a datacenter accepts new
+// work.
+func fourCoreQueue(starts ...*Start) *Queue {
 	return &Queue{
 		starts: starts, Note: func(core.Event) {}, Room: func(string) Room { return Room{There: true, Cores: 4} },
 	}
 }
 
-// begun returns the concatenated IDs of the jobs whose starts have their turn.
-func begun(q *Queue) (jobs string) {
+// jobsWithTurn returns the concatenated IDs of the jobs whose starts have their turn.
+func jobsWithTurn(q *Queue) (jobs string) {
 	for _, s := range q.starts {
 		if s.hasTurn {
 			jobs += s.Job.ID
@@ -36,41 +37,41 @@ func begun(q *Queue) (jobs string) {
 }
 
 func TestStartsGoByPriorityAndThenByAcceptance(t *testing.T) {
-	q := roomy()
-	for _, s := range []*Start{line(0, 0, 1, "x"), line(1, 5, 1, "x"), line(2, 5, 1, "x")} {
+	q := fourCoreQueue()
+	for _, s := range []*Start{newStart(0, 0, 1, "x"), newStart(1, 5, 1, "x"), newStart(2, 5, 1, "x")} {
 		q.Add(s)
 	}
 	for _, want := range []string{"b", "c", "a"} {
 		q.Update()
-		require.Equal(t, want, begun(q))
+		require.Equal(t, want, jobsWithTurn(q))
 		q.Remove(q.starts[0])
 	}
 }
 
 func TestAStartThatWaitsForCoresIsNotOvertaken(t *testing.T) {
-	large, small, elsewhere := line(0, 0, 4, "x", "y"), line(1, 0, 1, "y"), line(2, 0, 1, "z")
+	large, small, elsewhere := newStart(0, 0, 4, "x", "y"), newStart(1, 0, 1, "y"), newStart(2, 0, 1, "z")
 	large.lacksRoom = true
-	q := roomy(large, small, elsewhere)
+	q := fourCoreQueue(large, small, elsewhere)
 	q.Update()
-	require.Equal(t, "ac", begun(q))
+	require.Equal(t, "ac", jobsWithTurn(q))
 	// why is what a start waits for, and place is its position in the queue, or 0 if it does not wait.
 	require.Equal(t, []wait{waitRoom, waitTurn, waitNothing}, []wait{large.why, small.why, elsewhere.why})
 	require.Equal(t, []uint32{1, 2, 0}, []uint32{large.place, small.place, elsewhere.place})
 }
 
 func TestAStartThatCannotBeginBlocksNoOtherStart(t *testing.T) {
-	absent, large, small := line(0, 0, 1, "x", "gone"), line(1, 0, 9, "x"), line(2, 0, 1, "x")
-	q := roomy(absent, large, small)
+	absent, large, small := newStart(0, 0, 1, "x", "gone"), newStart(1, 0, 9, "x"), newStart(2, 0, 1, "x")
+	q := fourCoreQueue(absent, large, small)
 	q.Room = func(dc string) Room { return Room{There: dc != "gone", Cores: 4} }
 	q.Update()
-	require.Equal(t, "c", begun(q))
+	require.Equal(t, "c", jobsWithTurn(q))
 	require.Equal(t, []wait{waitDatacenter, waitDatacenter, waitNothing}, []wait{absent.why, large.why, small.why})
 }
 
 func TestOnlyAStartWithoutCoresCanBeOvertaken(t *testing.T) {
 	for _, holdsCores := range []bool{true, false} {
-		low, high := line(0, 0, 1, "x"), line(1, 9, 1, "x")
-		q := roomy(low)
+		low, high := newStart(0, 0, 1, "x"), newStart(1, 9, 1, "x")
+		q := fourCoreQueue(low)
 		q.Update()
 		low.HoldsCores = holdsCores
 		q.Add(high)
@@ -85,10 +86,10 @@ func TestATargetIsExclusiveUnlessBothJobsShareIt(t *testing.T) {
 		first, second bool // whether each job allows sharing its target
 		both          bool // whether the jobs may run at the same time
 	}{{false, false, false}, {true, false, false}, {false, true, false}, {true, true, true}} {
-		a, b := line(0, 0, 1, "x"), line(1, 0, 1, "y")
+		a, b := newStart(0, 0, 1, "x"), newStart(1, 0, 1, "y")
 		a.Job.Targets, b.Job.Targets = []string{"http://t"}, []string{"http://u", "http://t"}
 		a.Job.ShareTarget, b.Job.ShareTarget = c.first, c.second
-		q := roomy(a, b)
+		q := fourCoreQueue(a, b)
 		q.Update()
 		require.Equal(t, c.both, b.hasTurn, "%+v", c)
 		q.Remove(a) // its workflow runs
@@ -108,12 +109,12 @@ func TestATargetIsExclusiveUnlessBothJobsShareIt(t *testing.T) {
 // it.
 func TestTheQueueKeepsItsOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		q, order := roomy(), uint64(0)
+		q, order := fourCoreQueue(), uint64(0)
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				places := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"x", "y", "z"}), 1, 3, rapid.ID).
 					Draw(t, "places")
-				s := line(order, rapid.Uint32Range(0, 2).Draw(t, "priority"),
+				s := newStart(order, rapid.Uint32Range(0, 2).Draw(t, "priority"),
 					rapid.Uint32Range(1, 5).Draw(t, "cores"), places...)
 				s.Job.Targets = []string{rapid.SampledFrom([]string{"t", "u"}).Draw(t, "target")}
 				s.Job.ShareTarget = rapid.Bool().Draw(t, "shares")
@@ -164,9 +165,9 @@ func TestTheQueueKeepsItsOrder(t *testing.T) {
 
 // The cost of checking one start does not depend on how many other starts wait.
 func BenchmarkAQueueOfThousands(b *testing.B) {
-	q := roomy()
+	q := fourCoreQueue()
 	for i := range 5000 {
-		s := line(uint64(i), uint32(i%3), 1, "x", "y")
+		s := newStart(uint64(i), uint32(i%3), 1, "x", "y")
 		s.Job.Targets = []string{"http://t"}
 		q.starts = append(q.starts, s)
 	}
@@ -179,7 +180,7 @@ func BenchmarkAQueueOfThousands(b *testing.B) {
 func submitter(q *Queue) func(owner string, priority uint32, datacenter string) {
 	n := uint64(0)
 	return func(owner string, priority uint32, datacenter string) {
-		s := line(n, priority, 1, datacenter)
+		s := newStart(n, priority, 1, datacenter)
 		s.Job.Group = owner
 		q.Add(s)
 		n++
@@ -188,7 +189,7 @@ func submitter(q *Queue) func(owner string, priority uint32, datacenter string) 
 
 // One owner submits many jobs. Owners that come later do not wait for all of those jobs.
 func TestOwnersOfEqualPriorityTakeTurns(t *testing.T) {
-	q := roomy()
+	q := fourCoreQueue()
 	submit := submitter(q)
 	var turns string
 	run := func(n int) {
@@ -215,7 +216,7 @@ func TestOwnersOfEqualPriorityTakeTurns(t *testing.T) {
 
 // A job does not wait longer because jobs of any owner have begun in another datacenter meanwhile.
 func TestTurnsDoNotDependOnWhatHappensElsewhere(t *testing.T) {
-	q := roomy()
+	q := fourCoreQueue()
 	submit := submitter(q)
 	for range 4 {
 		submit("a", 0, "x") // jobs a to d

@@ -22,9 +22,9 @@ func newRules(ctx context.Context, w *Writer) *rules {
 	return r
 }
 
-// owe records the obligation to store a checkpoint, a set of changes to the ledger. It returns the function that the
-// Writer must call in place of done once the checkpoint is stored, which checks the invariants first.
-func (r *rules) owe(done func()) func() {
+// addObligation records the obligation to store a checkpoint, a set of changes to the ledger. It returns the function
+// that the Writer must call in place of done once the checkpoint is stored, which checks the invariants first.
+func (r *rules) addObligation(done func()) func() {
 	if r == nil {
 		return done
 	}

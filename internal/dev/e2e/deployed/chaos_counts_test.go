@@ -66,7 +66,7 @@ func (c *chaos) judgeCounts() {
 		require.LessOrEqual(c.t, r.Requests, kept.Totals.Sent(), "%s: %s", job.name, job.output)
 		require.NoError(c.t, audit.AddsUp(r), "%s: %s", job.name, job.output)
 		// The result must account for the number of requests that the target has received.
-		require.NoError(c.t, audit.ExplainsUnderFaults(r, received), "%s: %s", job.name, job.output)
+		require.NoError(c.t, audit.CheckReceivedUnderFaults(r, received), "%s: %s", job.name, job.output)
 		states[r.State]++
 		if received == r.Requests {
 			exact++

@@ -67,7 +67,7 @@ func (c *chaos) tryAsStranger(job *chaosJob) {
 // isRefused fails the test if a team can use the job of another team. It reports whether a gate has refused the command
 // explicitly, which is not so if no gate has responded, or if none has the job's result yet.
 func (c *chaos) isRefused(stranger *team, command string, job *chaosJob) bool {
-	output, code := c.launch(command, job.id, stranger.clients[0]).end()
+	output, code := c.launch(command, job.id, stranger.clients[0]).awaitExit()
 	if code == 0 || jobName.MatchString(output) || strings.Contains(output, "had ended before") {
 		c.t.Errorf("%s could use %s with %s: %s", stranger.name, job.name, command, output)
 	}
@@ -76,7 +76,7 @@ func (c *chaos) isRefused(stranger *team, command string, job *chaosJob) bool {
 
 // listsOwnJobs fails the test if a team's list has a job of another team. It returns false if the list is empty.
 func (c *chaos) listsOwnJobs(of *team, command string) bool {
-	output, _ := c.launch(command, "--limit", "1000", of.clients[0]).end()
+	output, _ := c.launch(command, "--limit", "1000", of.clients[0]).awaitExit()
 	names := jobName.FindAllStringSubmatch(output, -1)
 	if i := slices.IndexFunc(names, func(name []string) bool { return name[1] != of.name }); i >= 0 {
 		c.t.Errorf("%s sees %s with %s: %s", of.name, names[i][0], command, output)
@@ -94,7 +94,7 @@ func (c *chaos) judgePrivacy() {
 			if job.team != of || job.id == "" {
 				return false
 			}
-			_, code := c.launch("results", job.id, of.clients[0]).end()
+			_, code := c.launch("results", job.id, of.clients[0]).awaitExit()
 			return code == 0
 		})
 		if at < 0 {

@@ -141,17 +141,17 @@ func (c *chaos) runJobs(of *team, client int) {
 		followed := make(chan struct{})
 		go func() {
 			defer close(followed)
-			job.result, job.output = c.follow(job.id, colleague)
+			job.result, job.output = c.awaitResult(job.id, colleague)
 		}()
 		select {
-		case <-c.target.begins("/" + job.name):
+		case <-c.target.firstRequest("/" + job.name):
 			c.tryAsStranger(job) // another team tries a command on this job
 			if kind == 3 {
 				time.Sleep(2 * time.Second)
-				c.launch("cancel", job.id, colleague).end()
+				c.launch("cancel", job.id, colleague).awaitExit()
 			}
 		case <-time.After(time.Until(c.end)):
-			c.launch("cancel", job.id, colleague).end()
+			c.launch("cancel", job.id, colleague).awaitExit()
 		case <-followed:
 		}
 		<-followed
@@ -161,14 +161,14 @@ func (c *chaos) runJobs(of *team, client int) {
 // submitJob submits a job. If the response is lost, it looks for the job in the list.
 func (c *chaos) submitJob(job *chaosJob, join string, seconds int) {
 	defer func() { job.submitted = time.Now() }()
-	output, code := c.run(fmt.Sprintf(chaosJobFile, job.name, seconds), "--detach", join).end()
+	output, code := c.run(fmt.Sprintf(chaosJobFile, job.name, seconds), "--detach", join).awaitExit()
 	job.output = output
 	if id := regexp.MustCompile(jobID).FindStringSubmatch(output); code == 0 && id != nil {
 		job.id = id[1]
 		return
 	}
 	for range maxTries {
-		output, code = c.launch("list", "--json", "--limit", "100", join).end()
+		output, code = c.launch("list", "--json", "--limit", "100", join).awaitExit()
 		if code == 0 {
 			break
 		}

@@ -70,13 +70,13 @@ func (f *fleet) run(job string, more ...string) *client {
 // submit submits a job without following it, and returns its id.
 func (f *fleet) submit(job string, more ...string) string {
 	f.t.Helper()
-	id, _, _ := strings.Cut(f.run(job, append(more, "--detach")...).ends(0), "\n")
+	id, _, _ := strings.Cut(f.run(job, append(more, "--detach")...).requireExit(0), "\n")
 	require.Regexp(f.t, `^j\w+$`, id, "a script can use the first line as it is")
 	return id
 }
 
-// end waits for the end of the command, and returns its output and its exit code.
-func (c *client) end() (output string, code int) {
+// awaitExit waits for the end of the command, and returns its output and its exit code.
+func (c *client) awaitExit() (output string, code int) {
 	c.ended.Do(func() {
 		c.code = c.Wait()
 		c.output = c.Output()
@@ -88,10 +88,10 @@ func (c *client) end() (output string, code int) {
 	return c.output, c.code
 }
 
-// ends requires that the command ends with an exit code, and has printed some texts. It returns the output.
-func (c *client) ends(code int, texts ...string) string {
+// requireExit requires that the command ends with an exit code, and has printed some texts. It returns the output.
+func (c *client) requireExit(code int, texts ...string) string {
 	c.f.t.Helper()
-	output, got := c.end()
+	output, got := c.awaitExit()
 	require.Equal(c.f.t, code, got, output)
 	for _, text := range texts {
 		require.Contains(c.f.t, output, text)
@@ -114,7 +114,7 @@ var schema = sync.OnceValues(func() (audit.Schema, error) {
 func (c *client) result(code int, state string) *results.Document {
 	t := c.f.t
 	t.Helper()
-	output := c.ends(code)
+	output := c.requireExit(code)
 	rules, err := schema()
 	require.NoError(t, err)
 	r, err := rules.Parse(c.written)
@@ -147,14 +147,14 @@ func (f *fleet) await(n *cluster.Node, expression string) []string {
 
 const jobID = `(?m)^(?:job )?(j[0-9a-z]+)(?: |$)`
 
-// job waits until the command has printed the id of its job, and returns it.
-func (c *client) job() string {
+// awaitJobID waits until the command has printed the id of its job, and returns it.
+func (c *client) awaitJobID() string {
 	c.f.t.Helper()
 	return c.f.await(c.Node, jobID)[1]
 }
 
-// loaded waits until the command shows that requests were sent.
-func (c *client) loaded() *client {
+// awaitLoad waits until the command shows that requests were sent.
+func (c *client) awaitLoad() *client {
 	c.f.t.Helper()
 	c.f.await(c.Node, `(?m)^ *[0-9.]+s +[1-9]\d* of (up to )?\d+`)
 	return c
@@ -163,11 +163,11 @@ func (c *client) loaded() *client {
 // maxTries is how often a command is started: it may give up while the gates are unreachable.
 const maxTries = 20
 
-// follow returns the result of a job when it has ended, and nil if no command gets one.
-func (f *fleet) follow(id string, more ...string) (r *results.Document, output string) {
+// awaitResult returns the result of a job when it has ended, and nil if no command gets one.
+func (f *fleet) awaitResult(id string, more ...string) (r *results.Document, output string) {
 	for range maxTries {
 		c := f.launch(append([]string{"follow", id}, more...)...)
-		printed, _ := c.end()
+		printed, _ := c.awaitExit()
 		output += printed
 		if r, err := results.Parse(c.out, c.written); err == nil && isTerminal(r.State) {
 			return r, output

@@ -16,20 +16,20 @@ import (
 
 // The programs of the nodes.
 const (
-	windtunnel = "../../../../cmd/windtunnel"
-	etcd       = "./testdata/etcd"
-	workload   = "./testdata/workload"
+	windtunnel      = "../../../../cmd/windtunnel"
+	etcd            = "./testdata/etcd"
+	workloadProgram = "./testdata/workload"
 )
 
 // The exit codes of a complete and of an incomplete result.
 const (
-	whole = exitcode.OK
-	lacks = exitcode.Incomplete
+	exitComplete   = exitcode.OK
+	exitIncomplete = exitcode.Incomplete
 )
 
-// lenient is a part of a job file, with thresholds under which only lost load affects the exit code. Tests that pause a
-// process need it, because that process sends and reports late.
-const lenient = "thresholds: {send_lag_p99: 1m, not_started: 100%, unwindowed: 100%}\n"
+// lenientThresholds is a part of a job file, with thresholds under which only lost load affects the exit code. Tests
+// that pause a process need it, because that process sends and reports late.
+const lenientThresholds = "thresholds: {send_lag_p99: 1m, not_started: 100%, unwindowed: 100%}\n"
 
 // event is a fault or a restart that happens to some machines.
 type event func(nodes ...*cluster.Node)
@@ -170,7 +170,7 @@ func (f *fleet) startEtcd() string {
 func (f *fleet) leader(job string) string {
 	f.t.Helper()
 	leaders := slices.DeleteFunc(slices.Clone(f.gates), func(gate string) bool {
-		output, code := f.launchAt(gate, "", "status", job).end()
+		output, code := f.launchAt(gate, "", "status", job).awaitExit()
 		if code != 0 {
 			require.Contains(f.t, output, "leads: give --gate the addresses of all gates")
 		}
@@ -181,8 +181,8 @@ func (f *fleet) leader(job string) string {
 	return name
 }
 
-// steady returns a job that sends 20 requests a second in each of its datacenters, with three cores.
-func steady(duration time.Duration, datacenters ...string) string {
+// steadyJob returns a job that sends 20 requests a second in each of its datacenters, with three cores.
+func steadyJob(duration time.Duration, datacenters ...string) string {
 	return fmt.Sprintf(`name: steady
 target: %s
 datacenters: [%s]

@@ -27,7 +27,7 @@ func TestNodesAreObservedUnderFaults(t *testing.T) {
 	f.startWorker("dc-a", "w1", "--cores=2", web)
 	f.startWorker("dc-a", "w2", "--cores=2", web)
 	time.Sleep(2 * time.Second)
-	id := f.submit(steady(healthy+faulty, "dc-a"))
+	id := f.submit(steadyJob(healthy+faulty, "dc-a"))
 
 	ctx, stop := context.WithCancel(t.Context())
 	var observers sync.WaitGroup
@@ -42,7 +42,7 @@ func TestNodesAreObservedUnderFaults(t *testing.T) {
 	}
 	observers.Go(func() {
 		observe(ctx, t, "status", "RUNNING", 5*time.Second, func() string {
-			output, _ := f.launch("status", id).end()
+			output, _ := f.launch("status", id).awaitExit()
 			return output
 		})
 	})
@@ -55,9 +55,9 @@ func TestNodesAreObservedUnderFaults(t *testing.T) {
 	f.Disturb(cluster.Crashes, cluster.Restarts, cluster.Pauses, cluster.Partitions, cluster.Cuts, cluster.SlowDisks)
 	time.Sleep(faulty)
 	f.Calm()
-	r, output := f.follow(id)
+	r, output := f.awaitResult(id)
 	require.NotNil(t, r, output)
-	require.NoError(t, audit.ExplainsUnderFaults(r, f.target.total()))
+	require.NoError(t, audit.CheckReceivedUnderFaults(r, f.target.total()))
 	time.Sleep(3 * time.Second) // The gate stores the result.
 	f.shutDown("w1", "w2", "manager", "gate")
 }

@@ -93,7 +93,7 @@ func (r *player) startNodes() {
 			r.startManager(dc, name)
 			time.Sleep(200 * time.Millisecond) // The manager that starts first leads.
 		case role == plan.Worker && r.plan.Has(func(w plan.Workflow) bool { return w.Function }):
-			r.nodes[name].Start(workload, "-name", name, "-cores", "2", "-manager", strings.Join(r.managers[dc], ","))
+			r.nodes[name].Start(workloadProgram, "-name", name, "-cores", "2", "-manager", strings.Join(r.managers[dc], ","))
 		case role == plan.Worker:
 			r.startWorker(dc, name, "--cores", "2")
 		}
@@ -194,11 +194,11 @@ func (r *player) act(a plan.Action) {
 	case id == nil:
 		return
 	case a.Do == plan.Cancel:
-		_, done.Code = r.launch("cancel", id[1]).end()
+		_, done.Code = r.launch("cancel", id[1]).awaitExit()
 	case a.Do == plan.SetRate:
-		_, done.Code = r.launch("set", id[1], "--workflow=a", fmt.Sprintf("--rate=%d/s", a.Rate)).end()
+		_, done.Code = r.launch("set", id[1], "--workflow=a", fmt.Sprintf("--rate=%d/s", a.Rate)).awaitExit()
 	default:
-		_, done.Code = r.launch("set", id[1], "--"+string(a.Do)).end()
+		_, done.Code = r.launch("set", id[1], "--"+string(a.Do)).awaitExit()
 	}
 	done.Ended = r.now()
 	r.update(func(e *oracle.Evidence) { e.Done = append(e.Done, done) })

@@ -80,12 +80,12 @@ func checkExpectation(t *testing.T, want plan.Expectation, r *results.Document, 
 		return
 	}
 	assert.Equal(t, want.State, r.State)
-	assert.NoError(t, audit.Explains(r, received))
+	assert.NoError(t, audit.CheckReceived(r, received))
 	assert.ElementsMatch(t, want.Lost, lostWorkers(r))
 	for _, l := range r.Lost {
 		assert.NotEmpty(t, l.Next, "no successor has run the rest of the lost load: %+v", l)
 	}
-	if want.Code == whole && len(want.Lost) == 0 {
+	if want.Code == exitComplete && len(want.Lost) == 0 {
 		handovers := float64(len(r.Lost)) // Each handover takes milliseconds, in which a request may be due.
 		assert.InDelta(t, r.Planned, r.Requests, handovers)
 		assert.Equal(t, received, r.Requests)

@@ -39,12 +39,12 @@ func TestAnUpgradeOfTheGateKeepsTheRequestsOfSteps(t *testing.T) {
 	}
 	f.startGate("gate", "--data", "/data")
 	f.startDatacenters("dc-a")
-	job := f.run(jobWithSteps + lenient).loaded()
+	job := f.run(jobWithSteps + lenientThresholds).awaitLoad()
 	time.Sleep(5 * time.Second)
 	f.nodes["gate"].Kill()
 	delete(f.programs, "gate")
 	f.restart("gate")
-	r := job.result(whole, "COMPLETED")
+	r := job.result(exitComplete, "COMPLETED")
 	require.Equal(t, [2]uint64{120, 120}, [2]uint64{r.Requests, f.target.total()})
 }
 
@@ -96,15 +96,15 @@ workflows:
 func (f *fleet) survivesFailures() {
 	f.startGate("gate")
 	f.startDatacenters("dc-a", "dc-b")
-	job := f.run(fmt.Sprintf(mixedJob, "25s") + lenient)
+	job := f.run(fmt.Sprintf(mixedJob, "25s") + lenientThresholds)
 	time.Sleep(4 * time.Second)
 	restarted(kill)(f.nodes["dc-a-w1"])
 	time.Sleep(2 * time.Second)
 	restarted(kill)(f.nodes["dc-b"])
-	r, received := job.result(whole, "COMPLETED"), f.target.total()
+	r, received := job.result(exitComplete, "COMPLETED"), f.target.total()
 	require.Equal(f.t, []string{"dc-a-w1"}, lostWorkers(r))
 	require.NotEmpty(f.t, r.Lost[0].Next, "nobody ran the remainder")
-	require.NoError(f.t, audit.Explains(r, received))
+	require.NoError(f.t, audit.CheckReceived(r, received))
 
 	job = f.run(fmt.Sprintf(mixedJob, "10m"))
 	time.Sleep(4 * time.Second)
@@ -134,7 +134,7 @@ func TestClientsOfTheLastReleaseKeepTheirRights(t *testing.T) {
 	}
 	ann, ben, manager, worker := token("client", "ann"), token("client", "ben"), token("manager"), token("worker")
 	job := func(duration time.Duration) string {
-		oneCore := strings.Replace(steady(duration, "dc-a"), "cores: 3", "cores: 1", 1)
+		oneCore := strings.Replace(steadyJob(duration, "dc-a"), "cores: 3", "cores: 1", 1)
 		return oneCore + "priority: 9\nshare_target: true\n"
 	}
 	f.restart("gate")
@@ -148,20 +148,20 @@ func TestClientsOfTheLastReleaseKeepTheirRights(t *testing.T) {
 	delete(f.programs, "gate")
 	f.restart("gate")
 	f.startWorker("dc-a", "w2", worker) // gets its certificate from the new gate
-	done := f.run(job(time.Second), ben).result(whole, "COMPLETED")
+	done := f.run(job(time.Second), ben).result(exitComplete, "COMPLETED")
 	for _, command := range []string{"status", "follow", "cancel"} {
-		f.launch(command, id, ben).ends(exitcode.NotStarted, "the job belongs to ann")
+		f.launch(command, id, ben).requireExit(exitcode.NotStarted, "the job belongs to ann")
 	}
-	require.NotContains(t, f.launch("list", ben).ends(0, done.Job), id)
-	f.launch("list", ann).ends(0, id)
-	f.launch("status", id, ann).ends(0, "RUNNING")
+	require.NotContains(t, f.launch("list", ben).requireExit(0, done.Job), id)
+	f.launch("list", ann).requireExit(0, id)
+	f.launch("status", id, ann).requireExit(0, "RUNNING")
 
 	f.nodes["gate"].Kill() // Downgrade: the released gate must continue what the new gate has stored.
 	f.programs["gate"] = program
 	f.restart("gate")
 	time.Sleep(5 * time.Second)
-	f.launch("status", done.Job, ben).ends(0, "COMPLETED")
-	f.launch("cancel", id, ann).ends(0, "is cancelled")
+	f.launch("status", done.Job, ben).requireExit(0, "COMPLETED")
+	f.launch("cancel", id, ann).requireExit(0, "is cancelled")
 	cancelled := f.launch("follow", id, ann).result(exitcode.Cancelled, "CANCELLED")
 	require.Equal(t, f.target.total(), done.Requests+cancelled.Requests)
 }

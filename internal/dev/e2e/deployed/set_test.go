@@ -14,22 +14,22 @@ func TestTheRateOfAJobIsChanged(t *testing.T) {
 	f := newFleet(t)
 	f.startGate("gate", "--data", "/data")
 	f.startDatacenters("dc-a", "dc-b")
-	text := strings.Replace(steady(40*time.Second, "dc-a", "dc-b"), "url: /", `url: "/${counter}"`, 1)
+	text := strings.Replace(steadyJob(40*time.Second, "dc-a", "dc-b"), "url: /", `url: "/${counter}"`, 1)
 	// lenient relaxes the job's thresholds, and loaded waits for the first requests.
-	job := f.run(text + lenient).loaded()
-	id := job.job()
+	job := f.run(text + lenientThresholds).awaitLoad()
+	id := job.awaitJobID()
 	for _, c := range []struct {
 		flag string
 		rate float64
 	}{{"--rate=100/s", 100}, {"--pause", 0}, {"--resume", 100}, {"--rate=10/s", 10}} {
-		f.launch("set", id, c.flag).ends(0)
+		f.launch("set", id, c.flag).requireExit(0)
 		restarted(powerOff)(f.nodes["gate"])
 		time.Sleep(6 * time.Second)
 		before := f.target.total()
 		time.Sleep(2 * time.Second)
 		require.InDelta(t, 2*c.rate, f.target.total()-before, c.rate/10, c.flag)
 	}
-	r := job.result(whole, "COMPLETED") // whole is the exit code of a complete result.
+	r := job.result(exitComplete, "COMPLETED") // whole is the exit code of a complete result.
 	require.Len(t, r.Changes, 4)
 	require.Equal(t, r.Planned, r.Requests)
 	require.Equal(t, r.Requests, f.target.total())

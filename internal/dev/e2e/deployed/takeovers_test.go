@@ -14,7 +14,7 @@ import (
 // completes requires that a job completes with the given number of requests, and that no worker was lost.
 func (c *client) completes(requests uint64) {
 	c.f.t.Helper()
-	r := c.result(whole, "COMPLETED")
+	r := c.result(exitComplete, "COMPLETED")
 	require.Equal(c.f.t, requests, r.Requests)
 	require.Empty(c.f.t, r.Lost)
 }
@@ -35,9 +35,9 @@ func TestAGateContinuesTheJobsInItsLedger(t *testing.T) {
 				f.restart("gate")
 				require.Equal(t, found, f.await(gate, `(?m)^found in .*: (.*)$`)[1])
 			}
-			running := f.run(steady(20*time.Second, "dc-a", "dc-b") + lenient).loaded()
-			first := running.job()
-			second := f.submit(steady(time.Second, "dc-a", "dc-b"))
+			running := f.run(steadyJob(20*time.Second, "dc-a", "dc-b") + lenientThresholds).awaitLoad()
+			first := running.awaitJobID()
+			second := f.submit(steadyJob(time.Second, "dc-a", "dc-b"))
 			for range 2 {
 				restart("2 jobs that continue, 0 that have ended")
 				time.Sleep(5 * time.Second)
@@ -46,7 +46,7 @@ func TestAGateContinuesTheJobsInItsLedger(t *testing.T) {
 			f.launch("follow", second).completes(40)
 			restart("0 jobs that continue, 2 that have ended")
 			for _, id := range []string{first, second} {
-				f.launch("status", id).ends(0, "COMPLETED")
+				f.launch("status", id).requireExit(0, "COMPLETED")
 			}
 			require.EqualValues(t, 840, f.target.total(), "each request was sent once, and counted once")
 		})
@@ -62,11 +62,11 @@ func TestAJobSurvivesAManagerFailover(t *testing.T) {
 	f.startManager("dc-a", "m2")
 	f.startWorker("dc-a", "w1", "--cores", "2")
 	f.startWorker("dc-a", "w2", "--cores", "2")
-	job := f.run(steady(20*time.Second, "dc-a") + lenient).loaded()
+	job := f.run(steadyJob(20*time.Second, "dc-a") + lenientThresholds).awaitLoad()
 	f.nodes["m1"].Kill()
 	job.completes(400)
 	f.restart("m1")
-	job = f.run(steady(20*time.Second, "dc-a") + lenient).loaded()
+	job = f.run(steadyJob(20*time.Second, "dc-a") + lenientThresholds).awaitLoad()
 	f.shutDown("m2")
 	job.completes(400)
 	require.EqualValues(t, 800, f.target.total(), "each request was sent once, and counted once")
@@ -89,8 +89,8 @@ func (f *fleet) startTwelve() {
 func TestAJobSurvivesAGateFailover(t *testing.T) {
 	f := newFleet(t)
 	f.startTwelve()
-	job := f.run(steady(30*time.Second, "dc-a") + lenient).loaded()
-	powerOff(f.nodes[f.leader(job.job())], f.nodes["etcd-1"])
+	job := f.run(steadyJob(30*time.Second, "dc-a") + lenientThresholds).awaitLoad()
+	powerOff(f.nodes[f.leader(job.awaitJobID())], f.nodes["etcd-1"])
 	job.completes(600)
 	require.EqualValues(t, 600, f.target.total(), "each request was sent once, and counted once")
 }
@@ -100,14 +100,14 @@ func TestAJobSurvivesAGateFailover(t *testing.T) {
 func TestTwelveNodesLosePower(t *testing.T) {
 	f := newFleet(t)
 	f.startTwelve()
-	id := f.submit(steady(time.Minute, "dc-a"))
+	id := f.submit(steadyJob(time.Minute, "dc-a"))
 	f.Disturb(cluster.PowerCuts)
 	time.Sleep(time.Minute)
 	f.Calm()
-	r, output := f.follow(id)
+	r, output := f.awaitResult(id)
 	require.NotNil(t, r, output)
 	require.NoError(t, audit.AddsUp(r))
-	require.NoError(t, audit.ExplainsUnderFaults(r, f.target.total()))
+	require.NoError(t, audit.CheckReceivedUnderFaults(r, f.target.total()))
 }
 
 func TestARollingRestartLosesNothing(t *testing.T) { newFleet(t).restartsAll() }
@@ -117,7 +117,7 @@ func TestARollingRestartLosesNothing(t *testing.T) { newFleet(t).restartsAll() }
 func (f *fleet) restartsAll() {
 	f.startGate("gate", "--data", "/var/lib/windtunnel")
 	f.startDatacenters("dc-a", "dc-b")
-	job := f.run(steady(time.Hour, "dc-a", "dc-b")).loaded()
+	job := f.run(steadyJob(time.Hour, "dc-a", "dc-b")).awaitLoad()
 	f.programs = map[string]string{"run": f.programs["run"]}
 	for _, names := range [][]string{{"gate"}, {"dc-a", "dc-b"}} {
 		f.shutDown(names...)

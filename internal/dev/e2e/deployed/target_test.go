@@ -34,7 +34,7 @@ func newTarget(t *testing.T) *target {
 }
 
 func (c *target) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	begun := c.begins(r.URL.Path)
+	begun := c.firstRequest(r.URL.Path)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.byPath[r.URL.Path]++
@@ -58,8 +58,8 @@ func (c *target) total() (sum uint64) {
 	return sum
 }
 
-// begins returns a channel that is closed when the first request of a path has arrived.
-func (c *target) begins(path string) chan struct{} {
+// firstRequest returns a channel that is closed when the first request of a path has arrived.
+func (c *target) firstRequest(path string) chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.begun[path] == nil {

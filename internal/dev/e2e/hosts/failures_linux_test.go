@@ -18,7 +18,7 @@ type row struct {
 
 // In these trials, a node that vanishes ends without closing its connections. A node that moves vanishes, and returns
 // at another address.
-var rows = []row{
+var failureRows = []row{
 	{
 		"a worker is killed or cut off",
 		"after 16.5 s another worker runs the rest of its plan. " +
@@ -130,7 +130,7 @@ func workerIsReplaced(fail fault) func(*fleet) {
 		r := j.result(exitcode.Incomplete, "COMPLETED")
 		require.Len(f.t, r.Lost, 1)
 		require.Equal(f.t, [2]string{worker, spareWorker}, [2]string{r.Lost[0].Worker, r.Lost[0].Next})
-		before, after := j.sentBy(worker), j.sentBy(spareWorker)
+		before, after := j.requestTimesOf(worker), j.requestTimesOf(spareWorker)
 		require.Less(f.t, before[len(before)-1], after[0], "both workers have sent load at once")
 		f.requireDelay("the successor sends", after[0].Sub(failed), delay, delay)
 		require.Equal(f.t, j.planned, r.Requests+audit.Sum(r).UnknownAtMost)
@@ -152,7 +152,7 @@ func workerHandsOver(f *fleet) {
 	terminate(f, worker)
 	r := j.result(exitcode.OK, "COMPLETED")
 	require.True(f.t, r.Complete)
-	require.EqualValues(f.t, len(j.sentBy(worker))+len(j.sentBy(spareWorker)), r.Requests)
+	require.EqualValues(f.t, len(j.requestTimesOf(worker))+len(j.requestTimesOf(spareWorker)), r.Requests)
 	require.InDelta(f.t, j.planned, r.Requests, rate, "a handover skips less than a second")
 }
 
@@ -161,7 +161,7 @@ func jobIsPartial(fail fault) func(*fleet) {
 		j := f.run(25 * time.Second)
 		fail(f, worker)
 		j.result(exitcode.Incomplete, "PARTIAL")
-		require.Len(f.t, j.sentBy("b-worker-1"), int(j.planned/2))
+		require.Len(f.t, j.requestTimesOf("b-worker-1"), int(j.planned/2))
 	}
 }
 
@@ -174,7 +174,7 @@ func costsNothing(fail fault, node string, lasts time.Duration) func(*fleet) {
 	return func(f *fleet) {
 		j := f.run(outlastsTimeouts)
 		f.interrupt(fail, lasts, node)
-		j.losesNothing()
+		j.requireNoLoss()
 	}
 }
 
@@ -182,7 +182,7 @@ func standbyLeads(fail fault, leader string) func(*fleet) {
 	return func(f *fleet) {
 		j := f.run(outlastsTimeouts)
 		fail(f, leader)
-		j.losesNothing()
+		j.requireNoLoss()
 	}
 }
 
@@ -192,9 +192,9 @@ func datacenterIsAwaited(fail fault) func(*fleet) {
 		failed := time.Now()
 		fail(f, manager)
 		j.result(exitcode.Incomplete, "PARTIAL")
-		sent := j.sentBy(worker)
+		sent := j.requestTimesOf(worker)
 		f.requireDelay("the worker stops", sent[len(sent)-1].Sub(failed), 15*time.Second, 15*time.Second)
-		f.run(4*time.Second, "datacenters: [b]").losesNothing()
+		f.run(4*time.Second, "datacenters: [b]").requireNoLoss()
 		f.awaitOutput(f.submit(4*time.Second).process, "waiting for datacenter a")
 	}
 }
@@ -203,8 +203,8 @@ func datacenterIsLeftOut(f *fleet) {
 	terminate(f, manager)
 	time.Sleep(70 * time.Second)
 	j := f.run(4 * time.Second)
-	j.losesNothing()
-	require.Len(f.t, j.sentBy("b-worker-1"), int(j.planned))
+	j.requireNoLoss()
+	require.Len(f.t, j.requestTimesOf("b-worker-1"), int(j.planned))
 }
 
 const lease = 10 * time.Second // the default of --lease
@@ -217,7 +217,7 @@ func loadPauses(responds time.Duration, fail fault, nodes ...string) func(*fleet
 		j := f.run(outage + 30*time.Second)
 		id, failed := f.onlyJob(), time.Now()
 		f.interrupt(fail, outage, nodes...)
-		before := j.sentBy(worker)
+		before := j.requestTimesOf(worker)
 		f.requireDelay("the load stops", before[len(before)-1].Sub(failed), 30*time.Second, 35*time.Second+responds)
 		f.await("the rest of the plan", func() bool { return len(j.arrivals()) > len(before) })
 		j.wait() // The outage may have been longer than the client's timeout.
@@ -239,5 +239,5 @@ func clientGivesUp(loseGate func(*fleet)) func(*fleet) {
 func gateAwaitsItsJob(f *fleet) {
 	j := f.run(15 * time.Second)
 	terminate(f, gate)
-	j.losesNothing()
+	j.requireNoLoss()
 }

@@ -158,7 +158,7 @@ func (f *fleet) join(role, name string) string {
 
 func (f *fleet) await(what string, happened func() bool) {
 	for began := time.Now(); !happened(); time.Sleep(100 * time.Millisecond) {
-		require.Less(f.t, time.Since(began), patience, "waiting for %s", what)
+		require.Less(f.t, time.Since(began), waitTimeout, "waiting for %s", what)
 	}
 }
 
@@ -197,7 +197,7 @@ func stall(f *fleet, node string) (resume func()) {
 	return func() { f.nodes[node].signal(syscall.SIGCONT) }
 }
 
-func isolate(f *fleet, node string) (heal func()) { return f.drop(f.touching(node)) }
+func isolate(f *fleet, node string) (heal func()) { return f.drop(f.packetsOf(node)) }
 
 // vanish kills a node without letting its peers see a FIN. At the restart, the node has another address, and keeps its
 // files.

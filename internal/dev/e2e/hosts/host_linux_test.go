@@ -17,8 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// patience bounds each wait for an event.
-const patience = 3 * time.Minute
+// waitTimeout bounds each wait for an event.
+const waitTimeout = 3 * time.Minute
 
 // host stands in for a machine: it is a thread in network and mount namespaces of its own. The sockets and processes
 // that it creates belong to these namespaces.
@@ -40,15 +40,15 @@ func newHost(t *testing.T, folder string, address netip.Addr) *host {
 		}
 	}()
 	t.Cleanup(func() { close(h.calls) })
-	require.NoError(t, h.do(h.unshare))
-	require.NoError(t, h.do(h.openDevice))
+	require.NoError(t, h.onThread(h.unshare))
+	require.NoError(t, h.onThread(h.openDevice))
 	t.Cleanup(func() { h.device.Close() })
-	require.NoError(t, h.do(h.configureLinks))
+	require.NoError(t, h.onThread(h.configureLinks))
 	return h
 }
 
-// do calls a function on the host's thread.
-func (h *host) do(f func() error) error {
+// onThread calls a function on the host's thread.
+func (h *host) onThread(f func() error) error {
 	result := make(chan error)
 	h.calls <- func() { result <- f() }
 	return <-result
@@ -100,7 +100,7 @@ func setAddress(fd int, operation uint, link string, address []byte) error {
 }
 
 func (h *host) listen(address string) (listener net.Listener) {
-	require.NoError(h.t, h.do(func() (err error) {
+	require.NoError(h.t, h.onThread(func() (err error) {
 		listener, err = net.Listen("tcp4", address)
 		return err
 	}))
@@ -109,7 +109,7 @@ func (h *host) listen(address string) (listener net.Listener) {
 }
 
 func (h *host) dial(address string) (conn net.Conn) {
-	require.NoError(h.t, h.do(func() (err error) {
+	require.NoError(h.t, h.onThread(func() (err error) {
 		conn, err = net.Dial("tcp4", address)
 		return err
 	}))
@@ -137,7 +137,7 @@ func (h *host) start(args ...string) *process {
 	if h.kernel != nil {
 		start = func() error { return startWithoutVDSO(c) }
 	}
-	require.NoError(h.t, h.do(start))
+	require.NoError(h.t, h.onThread(start))
 	p := &process{t: h.t, command: c, log: log.Name(), ended: make(chan struct{})}
 	go func() {
 		defer close(p.ended)
@@ -164,7 +164,7 @@ func (p *process) signal(s syscall.Signal) { require.NoError(p.t, p.command.Proc
 func (p *process) wait() int {
 	select {
 	case <-p.ended:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		p.t.Fatalf("%v does not end", p.command.Args)
 	}
 	return p.command.ProcessState.ExitCode()

@@ -55,8 +55,8 @@ func TestFailuresBetweenHosts(t *testing.T) {
 	t.Run("no fault", func(t *testing.T) {
 		f := startFleet(t, program, shape{etcdMembers: 3, standbyGates: 2, standbyManagers: 1, secondDatacenter: true})
 		j := f.run(10 * time.Second)
-		require.Zero(t, j.losesNothing().Unwindowed)
-		require.Len(t, j.sentBy(worker), int(j.planned/2))
+		require.Zero(t, j.requireNoLoss().Unwindowed)
+		require.Len(t, j.requestTimesOf(worker), int(j.planned/2))
 	})
 	t.Run("the verdict is true", func(t *testing.T) {
 		// The test controls the clock and the disk of an intercepted host.
@@ -69,7 +69,7 @@ func allTrials() []trial {
 	for _, o := range outages {
 		trials = append(trials, o.trial(outbound), o.trial(inbound), o.trial(bothWays))
 	}
-	for _, r := range rows {
+	for _, r := range failureRows {
 		trials = append(trials, r.trials...)
 	}
 	return trials
@@ -98,7 +98,7 @@ func rerunInUserNamespace(t *testing.T) {
 // The manual is docs/operating/outages.md. The variables rows and outages must repeat its two tables.
 func TestEachRowOfTheManualHasTrials(t *testing.T) {
 	var failures, links []string
-	for _, r := range rows {
+	for _, r := range failureRows {
 		require.NotEmpty(t, r.trials, r.fails)
 		failures = append(failures, fmt.Sprintf("| %s | %s |", r.fails, r.happens))
 	}

@@ -68,8 +68,8 @@ func (f *fleet) onlyJob() string {
 // arrivals returns the requests of the job that the target has received.
 func (j *job) arrivals() []arrival { return j.f.target.arrivalsOf(j.name) }
 
-// sentBy returns when the requests of a worker have reached the target. It fails the test if there are none.
-func (j *job) sentBy(worker string) (times []time.Time) {
+// requestTimesOf returns when the requests of a worker have reached the target. It fails the test if there are none.
+func (j *job) requestTimesOf(worker string) (times []time.Time) {
 	for _, a := range j.arrivals() {
 		if a.sender == j.f.host(worker).address {
 			times = append(times, a.at)
@@ -92,7 +92,7 @@ func (j *job) result(code int, state string) *results.Document {
 		r.State, exited, r.Requests, j.planned, len(arrivals))
 	require.Equal(t, state, r.State)
 	require.Equal(t, code, exited)
-	require.NoError(t, audit.Explains(r, uint64(len(arrivals))))
+	require.NoError(t, audit.CheckReceived(r, uint64(len(arrivals))))
 	if state != "RUNNING" { // While a job runs, its totals are ahead of its windows, so they do not add up.
 		require.NoError(t, audit.AddsUp(r))
 	}
@@ -104,8 +104,8 @@ func (j *job) result(code int, state string) *results.Document {
 	return r
 }
 
-// losesNothing requires that each planned request is sent once and counted once, and that no worker is lost.
-func (j *job) losesNothing() *results.Document {
+// requireNoLoss requires that each planned request is sent once and counted once, and that no worker is lost.
+func (j *job) requireNoLoss() *results.Document {
 	r := j.result(exitcode.OK, "COMPLETED")
 	require.True(j.t, r.Complete)
 	require.Empty(j.t, r.Lost)

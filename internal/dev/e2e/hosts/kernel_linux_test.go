@@ -58,7 +58,7 @@ func (h *host) intercept() {
 	}
 	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	h.kernel = &kernel{}
-	require.NoError(h.t, h.do(func() error {
+	require.NoError(h.t, h.onThread(func() error {
 		listener, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER,
 			unix.SECCOMP_FILTER_FLAG_NEW_LISTENER, uintptr(unsafe.Pointer(program)))
 		if errno != 0 {

@@ -35,7 +35,7 @@ func (o outage) trial(way direction) trial {
 		f.dropFor(o.lasts, f.between(o.node, way, o.peers...))
 		time.Sleep(recovery)
 		f.dropFor(o.lasts, f.between(o.node, way, o.peers...))
-		j.losesNothing()
+		j.requireNoLoss()
 	}}
 }
 
@@ -53,17 +53,17 @@ var networkTrials = []trial{
 }
 
 func lossCostsNothing(f *fleet) {
-	random, ofNodes := rand.New(rand.NewPCG(1, 1)), f.touching(gate, manager)
+	random, ofNodes := rand.New(rand.NewPCG(1, 1)), f.packetsOf(gate, manager)
 	j := f.run(time.Minute)
 	f.drop(func(p packet) bool { return ofNodes(p) && random.IntN(10) == 0 })
-	j.losesNothing()
+	j.requireNoLoss()
 	require.NotContains(f.t, f.nodes[manager].output(), "connection lost")
 }
 
 func forgottenConnectionsCostNothing(f *fleet) {
 	j := f.run(outlastsTimeouts)
-	f.drop(established(f.touching(gate, manager)))
-	j.losesNothing()
+	f.drop(established(f.packetsOf(gate, manager)))
+	j.requireNoLoss()
 }
 
 func etcdMinorityCostsNothing(f *fleet) {
@@ -72,7 +72,7 @@ func etcdMinorityCostsNothing(f *fleet) {
 		f.interrupt(isolate, 12*time.Second, member)
 		time.Sleep(10 * time.Second)
 	}
-	j.losesNothing()
+	j.requireNoLoss()
 }
 
 // deadAddressIsNamed checks that requests avoid a dead address of the target, and that the worker's log names that
@@ -83,7 +83,7 @@ func deadAddressIsNamed(f *fleet) {
 	f.setName("target", dead, f.host("target"))
 	time.Sleep(6 * time.Second) // The worker has cached the names.
 	j := f.run(15 * time.Second)
-	r := j.losesNothing()
+	r := j.requireNoLoss()
 	require.Less(f.t, *r.Latency.P50, 300.0, "most requests have waited for the dead address")
 	require.Contains(f.t, f.nodes[worker].output(), dead.address.String())
 }
@@ -96,7 +96,7 @@ func threeGates(shareAddress func(*fleet)) shape {
 // and the leader last.
 func behindOneName(f *fleet) {
 	dead := numbered("dead", 3)
-	f.drop(f.touching(dead...))
+	f.drop(f.packetsOf(dead...))
 	var hosts []*host
 	for _, name := range slices.Backward(slices.Concat(f.gates, dead)) {
 		hosts = append(hosts, f.host(name))
@@ -114,7 +114,7 @@ func behindBalancer(f *fleet) {
 // leaderIsFound checks that commands find the leading gate, and that a job survives its failure.
 func leaderIsFound(fail fault) func(*fleet) {
 	return func(f *fleet) {
-		id := f.run(4 * time.Second).losesNothing().Job
+		id := f.run(4 * time.Second).requireNoLoss().Job
 		for range 5 {
 			require.Zero(f.t, f.launch("status", id).wait())
 		}

@@ -156,8 +156,8 @@ type bottleneck struct {
 
 const maxQueueing = 200 * time.Millisecond
 
-// narrow makes some packets share a bandwidth, in bytes per second.
-func (n *network) narrow(bandwidth int, matches func(packet) bool) *bottleneck {
+// limitRate makes some packets share a bandwidth, in bytes per second.
+func (n *network) limitRate(bandwidth int, matches func(packet) bool) *bottleneck {
 	b := &bottleneck{matches: matches, bandwidth: bandwidth, queue: make(chan func(), 1024)}
 	go func() {
 		for {
@@ -214,8 +214,8 @@ func (n *network) dropFor(lasts time.Duration, matches func(packet) bool) {
 	heal()
 }
 
-// touching matches the packets from and to the hosts that currently have these names.
-func (n *network) touching(names ...string) func(packet) bool {
+// packetsOf matches the packets from and to the hosts that currently have these names.
+func (n *network) packetsOf(names ...string) func(packet) bool {
 	addresses := map[netip.Addr]bool{}
 	for _, name := range names {
 		addresses[n.host(name).address] = true
@@ -234,7 +234,7 @@ const (
 
 // between matches the packets between a host and some others.
 func (n *network) between(name string, way direction, others ...string) func(packet) bool {
-	address, touchesOther := n.host(name).address, n.touching(others...)
+	address, touchesOther := n.host(name).address, n.packetsOf(others...)
 	return func(p packet) bool {
 		return touchesOther(p) &&
 			(p.from.Addr() == address && way != inbound || p.to.Addr() == address && way != outbound)

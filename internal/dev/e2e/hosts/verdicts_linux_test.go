@@ -90,10 +90,10 @@ func largeJobCrossesNarrowLinks(f *fleet) {
 	const size = 2 << 20
 	f.writeData(size)
 	links := []*bottleneck{
-		f.narrow(megabit, f.between("client", outbound, gate)), f.narrow(megabit, f.between(gate, outbound, manager)),
-		f.narrow(megabit, f.between(manager, outbound, worker)),
+		f.limitRate(megabit, f.between("client", outbound, gate)), f.limitRate(megabit, f.between(gate, outbound, manager)),
+		f.limitRate(megabit, f.between(manager, outbound, worker)),
 	}
-	f.submitJudged(10*time.Second, 0, "errors < 1").losesNothing()
+	f.submitJudged(10*time.Second, 0, "errors < 1").requireNoLoss()
 	for _, l := range links {
 		require.InDelta(f.t, size, l.carried.Load(), size/4, "each link carries the job once")
 	}
@@ -109,7 +109,7 @@ func wrongClockCostsNothing(node string, ahead time.Duration) func(*fleet) {
 		f.writeData(1000)
 		f.host(node).setClock(ahead)
 		time.Sleep(3 * time.Second) // Heartbeats measure the offset.
-		r := f.submitJudged(15*time.Second, 0, fmt.Sprintf("rate > %d/s", rate-1)).losesNothing()
+		r := f.submitJudged(15*time.Second, 0, fmt.Sprintf("rate > %d/s", rate-1)).requireNoLoss()
 		require.Zero(f.t, r.Unwindowed)
 		require.NotEmpty(f.t, r.Clocks, "the result names the clock")
 
@@ -127,13 +127,13 @@ func verdictAgreesWithTheTarget(f *fleet) {
 	const lasts, warmUp, late = 20 * time.Second, 5 * time.Second, 5
 	f.writeData(300 << 10)
 	f.host(worker).setClock(8 * time.Second)
-	f.narrow(megabit, f.between(manager, outbound, worker))
+	f.limitRate(megabit, f.between(manager, outbound, worker))
 	f.target.failIf(func(n int) bool { return n <= rate || n > 15*rate && n <= 15*rate+late })
 	for _, c := range []struct{ limit, code int }{{late + 1, exitcode.OK}, {late, exitcode.Failed}} {
 		j := f.submitJudged(lasts, warmUp, fmt.Sprint("errors < ", c.limit))
 		r, log := j.result(c.code, "COMPLETED"), j.arrivals()
 		require.Len(f.t, log, int(j.planned))
-		require.Len(f.t, j.sentBy(worker), int(j.planned/2))
+		require.Len(f.t, j.requestTimesOf(worker), int(j.planned/2))
 		failed := slices.DeleteFunc(slices.Clone(log), func(a arrival) bool { return !a.failed })
 		require.Len(f.t, failed, int(r.Failed))
 		failed = slices.DeleteFunc(failed, func(a arrival) bool { return a.at.Sub(log[0].at) < warmUp })

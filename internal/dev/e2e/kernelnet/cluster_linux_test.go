@@ -28,7 +28,7 @@ func clusterModel(t *testing.T) model {
 	binary, output := filepath.Join(t.TempDir(), "machines.test"), filepath.Join(t.TempDir(), "logs")
 	require.NoError(t, o.Build(t.Context(), folder, ".", binary))
 	guide := worldModel(t)
-	return model{name: "sim/cluster", maxRuns: 200, guide: &guide, run: func(s Schedule, seed uint64) (logs [2]Log) {
+	return model{name: "sim/cluster", maxRuns: 200, seedPredictor: &guide, run: func(s Schedule, seed uint64) (logs [2]Log) {
 		encoded, err := json.Marshal(s)
 		require.NoError(t, err)
 		result, err := nodes.Run{Chooser: chooserOf(seed), Test: overlay.Run{

@@ -33,7 +33,7 @@ type model struct {
 	run     func(s Schedule, seed uint64) [2]Log
 	// guide, if set, is a cheaper model that predicts which seeds are worth a run. Its results do not count as
 	// explanations of a real run.
-	guide *model
+	seedPredictor *model
 }
 
 // steadySeeds is the number of seeds under which each side keeps its TCP estimates, such as its retransmission timeout,
@@ -122,10 +122,10 @@ func (m model) unexplained(r realRun) (left []*observation) {
 	var predictions []*[2]Log // by seed; nil once the seed has been run
 	for i := 0; i < m.maxRuns && len(left) > 0; i++ {
 		seed := uint64(i)
-		if m.guide != nil {
+		if m.seedPredictor != nil {
 			for more := 30; more > 0 && len(predictions) < steadySeeds; more-- {
 				next := uint64(len(predictions))
-				predictions = append(predictions, new(m.guide.run(r.Vary(next, r.jitter()), next)))
+				predictions = append(predictions, new(m.seedPredictor.run(r.Vary(next, r.jitter()), next)))
 			}
 			seed = mostPromising(predictions, left, r.jitter())
 			predictions[seed] = nil

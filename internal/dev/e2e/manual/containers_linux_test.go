@@ -74,7 +74,7 @@ func TestContainers(t *testing.T) {
 	need.Full(t)
 	need.Postgres(t)
 	need.Redis(t)
-	m := containerModule{windtunnel: sharedCommand(t)}
+	m := containerModule{windtunnel: windtunnelBinary(t)}
 	example, own := m.copyOf(t, "examples/containers"), m.copyOf(t, "internal/dev/e2e/manual/testdata/containers")
 	t.Run("the example", example.findsLostUpdate)
 	t.Run("no real engine is contacted", example.sparesRealEngine)
@@ -119,7 +119,7 @@ func (m containerModule) repeats(t *testing.T, path string, times int) {
 	config := search.Config{Out: io.Discard, Err: io.Discard, Warn: func(err error) { t.Log(err) }}
 	engine := search.New(t.Context(), config)
 	defer engine.Close()
-	test, file, err := engine.Recorded(file)
+	test, file, err := engine.BuildRecorded(file)
 	require.NoError(t, err)
 	hashes := make([]uint64, times)
 	var runners sync.WaitGroup

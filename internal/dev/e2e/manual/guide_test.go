@@ -39,20 +39,20 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 		"internal/dev/e2e/manual/testdata/data-race.md", "internal/dev/e2e/manual/testdata/graceful-stop.md",
 	}
 	for _, guide := range guides {
-		t.Run(filepath.Base(guide), func(t *testing.T) { play(t, guide, t.TempDir(), environment) })
+		t.Run(filepath.Base(guide), func(t *testing.T) { runGuide(t, guide, t.TempDir(), environment) })
 	}
 	t.Run("clusters.md", func(t *testing.T) {
 		need.Full(t)
-		play(t, "docs/testing/clusters.md", t.TempDir(), environment)
+		runGuide(t, "docs/testing/clusters.md", t.TempDir(), environment)
 	})
 	t.Run("databases.md", func(t *testing.T) {
 		need.Full(t)
 		need.Postgres(t)
-		play(t, "docs/testing/databases.md", t.TempDir(), environment)
+		runGuide(t, "docs/testing/databases.md", t.TempDir(), environment)
 	})
-	t.Run("README.md", func(t *testing.T) { play(t, "README.md", newModule(t, "example.com/bank"), byDefault) })
+	t.Run("README.md", func(t *testing.T) { runGuide(t, "README.md", newModule(t, "example.com/bank"), byDefault) })
 	t.Run("guide.md", func(t *testing.T) {
-		play(t, "cmd/windtunnel/guide.md", newModule(t, "example.com/stock"), environment)
+		runGuide(t, "cmd/windtunnel/guide.md", newModule(t, "example.com/stock"), environment)
 	})
 	t.Run("getting-started.md", func(t *testing.T) { adopt(t, environment) })
 }
@@ -72,7 +72,7 @@ const oldService = "internal/dev/e2e/manual/testdata/service"
 func adopt(t *testing.T, environment []string) {
 	folder := t.TempDir()
 	require.NoError(t, os.CopyFS(folder, os.DirFS(oldService)))
-	play(t, "docs/start/getting-started.md", folder, environment)
+	runGuide(t, "docs/start/getting-started.md", folder, environment)
 	const format = "{{.Path}} {{if .Main}}{{.GoVersion}}{{else}}{{.Version}}{{end}}"
 	list := exec.Command("go", "list", "-m", "-f", format, "all")
 	list.Dir, list.Env = folder, environment
@@ -82,12 +82,12 @@ func adopt(t *testing.T, environment []string) {
 		string(printed))
 }
 
-// play writes the files of a page to a folder, runs its commands there, and compares their output.
-func play(t *testing.T, guide, folder string, environment []string) {
+// runGuide writes the files of a page to a folder, runs its commands there, and compares their output.
+func runGuide(t *testing.T, guide, folder string, environment []string) {
 	text, err := os.ReadFile(guide)
 	require.NoError(t, err)
 	commands := 0
-	for _, block := range blocks(string(text)) {
+	for _, block := range codeBlocks(string(text)) {
 		if language, name, _ := strings.Cut(block.info, " "); name != "" && (language == "go" || language == "python") {
 			require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(folder, name)), 0o750))
 			require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(block.text), 0o600))
@@ -139,7 +139,7 @@ func patch(t *testing.T, file, diff string) {
 // "console" has commands and their output.
 type block struct{ info, text string }
 
-func blocks(page string) []block {
+func codeBlocks(page string) []block {
 	var found []block
 	for _, m := range regexp.MustCompile("(?ms)^```(\\S[^\n]*)\n(.*?)^```$").FindAllStringSubmatch(page, -1) {
 		found = append(found, block{m[1], m[2]})
@@ -179,7 +179,7 @@ func userEnvironment(t *testing.T) []string {
 	require.NoError(t, err, "go mod download: %s", fetched)
 	fetched, err = exec.Command("go", "-C", oldService, "mod", "download").CombinedOutput()
 	require.NoError(t, err, "go mod download: %s", fetched)
-	fetch := exec.Command("go", "mod", "download", guideDriver)
+	fetch := exec.Command("go", "mod", "download", postgresDriver)
 	fetch.Dir = t.TempDir() // our go.sum stays as it is
 	fetched, err = fetch.CombinedOutput()
 	require.NoError(t, err, "go mod download: %s", fetched)

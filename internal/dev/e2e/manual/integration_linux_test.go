@@ -27,7 +27,7 @@ var bankFlags = []string{
 }
 
 func copyBank(t *testing.T) bank {
-	b := bank{t.TempDir(), t.TempDir(), sharedCommand(t)}
+	b := bank{t.TempDir(), t.TempDir(), windtunnelBinary(t)}
 	require.NoError(t, os.CopyFS(b.folder, os.DirFS("internal/dev/e2e/manual/testdata/integration")))
 	return b
 }

@@ -33,8 +33,8 @@ var buildCommand = sync.OnceValues(func() ([]byte, error) {
 	return exec.Command("go", "build", "-o", commandFolder, "./cmd/windtunnel").CombinedOutput()
 })
 
-// sharedCommand returns the path of the command, which the first call builds.
-func sharedCommand(t *testing.T) string {
+// windtunnelBinary returns the path of the command, which the first call builds.
+func windtunnelBinary(t *testing.T) string {
 	t.Helper()
 	printed, err := buildCommand()
 	require.NoError(t, err, "%s", printed)

@@ -26,7 +26,7 @@ func TestMySQL(t *testing.T) {
 	need.Program(t, "mariadb")
 	root, err := filepath.Abs(".")
 	require.NoError(t, err)
-	m := containerModule{windtunnel: sharedCommand(t)}.copyOf(t, "examples/mysql")
+	m := containerModule{windtunnel: windtunnelBinary(t)}.copyOf(t, "examples/mysql")
 	mistakes := os.DirFS("internal/dev/e2e/manual/testdata/mysql")
 	require.NoError(t, os.CopyFS(filepath.Join(m.folder, "mistakes"), mistakes))
 	edit := exec.Command("go", "mod", "edit", "-replace", module+"="+root, filepath.Join(m.folder, "go.mod"))

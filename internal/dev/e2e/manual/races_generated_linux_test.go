@@ -30,8 +30,8 @@ const conflictingColumn = "no_advisory_lock"
 // These replacers prepare the JSON of a handler: for the usual search, which skips equivalent orders, and for brute
 // force. For brute force, each command of Redis follows a write without an effect.
 var (
-	reduced    = strings.NewReplacer()
-	bruteForce = strings.NewReplacer("spare", conflictingColumn, "REDIS ", `REDIS DEL nothing\n`)
+	usualSearch = strings.NewReplacer()
+	bruteForce  = strings.NewReplacer("spare", conflictingColumn, "REDIS ", `REDIS DEL nothing\n`)
 )
 
 // generatedStatements are what handlers are made of. The test replaces ID by 1 or 2. The service replaces VALUE! by a
@@ -323,7 +323,7 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 			ignore := "--ignore=a,b,parent,child,logged" + strings.Repeat(",redis:*", len(server.with)-1)
 			args := slices.Concat(flags, []string{ignore}, command, []string{server.readState})
 			compareWithBruteForce(t, handlers,
-				server.search(t, s, handlers, reduced, args...), server.search(t, s, handlers, bruteForce, args...))
+				server.search(t, s, handlers, usualSearch, args...), server.search(t, s, handlers, bruteForce, args...))
 		}
 		if kind != "redis" {
 			t.Run(kind+" shows the columns that no statement names", func(t *testing.T) {
@@ -340,7 +340,7 @@ func TestGeneratedServicesOnRealServers(t *testing.T) {
 				correct = append(correct, racy[i].locked(random))
 			}
 			t.Run(fmt.Sprintf("%s-%d has no false alarm", kind, seed), func(t *testing.T) {
-				groups := server.search(t, s, correct, reduced, append([]string{"--node=post.test"}, command...)...)
+				groups := server.search(t, s, correct, usualSearch, append([]string{"--node=post.test"}, command...)...)
 				complete := 0
 				for _, g := range groups {
 					if g.isComplete() {

@@ -18,7 +18,7 @@ func TestTheWikiHasTheRaceOfTheGuide(t *testing.T) {
 	need.Compiler(t)
 	s := copyExample(t, "examples/wiki")
 	path := "PATH=" + filepath.Dir(s.windtunnel) + string(filepath.ListSeparator) + os.Getenv("PATH")
-	play(t, "docs/testing/races.md", s.folder, append(os.Environ(), path))
+	runGuide(t, "docs/testing/races.md", s.folder, append(os.Environ(), path))
 	require.NoFileExists(t, filepath.Join(s.folder, "wiki.db"))
 }
 
@@ -131,7 +131,7 @@ func TestRacesFindsTheRacesOfAFlaskService(t *testing.T) {
 	printed := races(4, "--env=LOCK=", "--env=ONE_WORKER=1", "--min-searched=100")
 	require.Contains(t, printed, `"redeem" one at a time`)
 	require.Contains(t, printed, "because only one request at a time reaches the databases")
-	races(1, append(strings.Fields(advised(t, printed, "or use")), "--env=LOCK=", "--env=ONE_WORKER=1")...)
+	races(1, append(strings.Fields(advisedFlag(t, printed, "or use")), "--env=LOCK=", "--env=ONE_WORKER=1")...)
 	require.NoError(t, os.RemoveAll(filepath.Join(folder, "testdata")))
 	printed = races(1, "--env=LOCK=")
 	require.NotContains(t, printed, "one at a time")

@@ -87,7 +87,7 @@ func compareWithRealServer(t *testing.T, server generatedServer, native realServ
 		for i := range 2*len(handlers) - 1 {
 			names = append(names, handlerName(i/2)+","+handlerName((i+1)/2))
 		}
-		groups := server.search(t, s, handlers, reduced, server.with[0], "--ignore=a,b,parent,child,logged",
+		groups := server.search(t, s, handlers, usualSearch, server.with[0], "--ignore=a,b,parent,child,logged",
 			"--run=^("+strings.Join(names, "|")+")$", "--", ".", server.driver, server.source, server.readState)
 		if service.url == "" {
 			service = startRealService(t, s.folder, server, native.start(t))

@@ -97,7 +97,7 @@ func TestRacesNamesRemediesForPostgreSQLThatHelp(t *testing.T) {
 	s := newSQLiteService(t, "ask")
 	printed := s.search(3, pythonService)
 	assert.Contains(t, printed, "as the only SQL database")
-	printed = s.search(3, advised(t, printed, "use")+service)
+	printed = s.search(3, advisedFlag(t, printed, "use")+service)
 	assert.Contains(t, printed, `writes to the database app in "ask" (search again with it as the only SQL database`)
 	assert.NotContains(t, s.search(0, "--with=postgres://postgres@localhost/app"+service), "writes to the database")
 }

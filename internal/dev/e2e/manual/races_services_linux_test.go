@@ -23,8 +23,8 @@ func (s sqliteService) search(wantCode int, words string, args ...string) string
 	return s.run(wantCode, slices.Concat(strings.Fields(command+words), args)...)
 }
 
-// advised returns the flag that a message advises, with its value. words is the text just before the flag.
-func advised(t *testing.T, printed, words string) string {
+// advisedFlag returns the flag that a message advises, with its value. words is the text just before the flag.
+func advisedFlag(t *testing.T, printed, words string) string {
 	match := regexp.MustCompile(words + ` (--\S+ \S+)`).FindStringSubmatch(printed)
 	require.NotNil(t, match, printed)
 	return match[1]
@@ -38,7 +38,7 @@ func TestRacesFindsABugBehindPHPsSessionLockWithTwoBrowsers(t *testing.T) {
 	printed := s.search(3, "--run=^deposit"+php)
 	assert.Contains(t, printed, "cannot tell: no group could be searched")
 	assert.Contains(t, printed, "log in with a step named login")
-	workers := advised(t, printed, "add")
+	workers := advisedFlag(t, printed, "add")
 
 	s = newSQLiteService(t, "enter login deposit add")
 	assert.Contains(t, s.search(3, "--orders=0 --run=^deposit,deposit"+php), "no order was run")
@@ -108,7 +108,7 @@ func TestRacesAcceptsThePathThatItAdvises(t *testing.T) {
 	} {
 		s := newSQLiteService(t, "deposit")
 		command := " -- /usr/bin/python3 app.py " + strings.Replace(c.file, "$PWD", s.folder, 1) + " wal 5"
-		flag := advised(t, s.search(2, c.flag+command), "pass")
+		flag := advisedFlag(t, s.search(2, c.flag+command), "pass")
 		assert.Equal(t, "--with sqlite:"+strings.Replace(c.file, "$PWD", s.folder, 1), flag)
 		assert.Contains(t, s.search(1, flag+command), "lost update")
 	}
@@ -117,7 +117,7 @@ func TestRacesAcceptsThePathThatItAdvises(t *testing.T) {
 func TestRacesAdvisesHowToSearchASecondDatabase(t *testing.T) {
 	const command = " --run=^mirror,mirror$ -- /usr/bin/python3 app.py app.db wal 5"
 	s := newSQLiteService(t, "prepare mirror")
-	flag := advised(t, s.search(0, withSQLite+command), "search again with")
+	flag := advisedFlag(t, s.search(0, withSQLite+command), "search again with")
 	assert.Contains(t, s.search(1, flag+command), "lost update")
 }
 

@@ -26,7 +26,7 @@ type sqliteService struct {
 func newSQLiteService(t *testing.T, steps string) sqliteService {
 	need.CC(t)
 	need.Program(t, "/usr/bin/python3")
-	s := sqliteService{exampleCopy{t.TempDir(), sharedCommand(t)}, t}
+	s := sqliteService{exampleCopy{t.TempDir(), windtunnelBinary(t)}, t}
 	require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/sqlite")))
 	journey := "name: j\ntarget: http://127.0.0.1:8080\nworkflows:\n- name: day\n  steps:\n"
 	for step := range strings.FieldsSeq(steps) {

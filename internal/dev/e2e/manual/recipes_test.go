@@ -38,7 +38,7 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 	cluster, err := os.ReadFile("docs/operating/cluster.md")
 	require.NoError(t, err)
 	played := 0
-	for _, b := range blocks(string(text) + string(cluster)) {
+	for _, b := range codeBlocks(string(text) + string(cluster)) {
 		kind, name, _ := strings.Cut(b.info, " ")
 		switch {
 		case kind != "sh":
@@ -67,7 +67,7 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 	jobs, inGo, found := strings.Cut(string(text), "\n## Workloads in Go\n")
 	require.True(t, found)
 	s.playGoWorkload(t, inGo)
-	for i, b := range blocks(jobs) {
+	for i, b := range codeBlocks(jobs) {
 		switch kind, name, _ := strings.Cut(b.info, " "); kind {
 		case "csv":
 			s.write(t, name, b.text)
@@ -83,7 +83,7 @@ func TestLoadTestsOfThePagesRun(t *testing.T) {
 // runs the section's job in it.
 func (s *shop) playGoWorkload(t *testing.T, section string) {
 	s.newCluster(t)
-	for _, b := range blocks(section) {
+	for _, b := range codeBlocks(section) {
 		switch b.info {
 		case "yaml":
 			s.write(t, "job.yaml", b.text)

@@ -18,8 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// guideDriver is the PostgreSQL driver that the examples in docs/testing/databases.md need.
-const guideDriver = "github.com/lib/pq@v1.12.3"
+// postgresDriver is the PostgreSQL driver that the examples in docs/testing/databases.md need.
+const postgresDriver = "github.com/lib/pq@v1.12.3"
 
 // shopBugs has the tests of examples/shop that must fail. Each value is a text that the SQL statements in the test's
 // report must contain, where a statement is printed as its SQL, its file and its isolation level.
@@ -58,7 +58,7 @@ func copyShop(t *testing.T) exampleCopy { return copyExample(t, "examples/shop")
 func copyExample(t *testing.T, source string) exampleCopy {
 	root, err := filepath.Abs(".")
 	require.NoError(t, err)
-	s := exampleCopy{t.TempDir(), sharedCommand(t)}
+	s := exampleCopy{t.TempDir(), windtunnelBinary(t)}
 	require.NoError(t, os.CopyFS(s.folder, os.DirFS(source)))
 	require.NoError(t, os.RemoveAll(filepath.Join(s.folder, "testdata", "failures")))
 	edit := exec.Command("go", "mod", "edit", "-replace", module+"="+root, filepath.Join(s.folder, "go.mod"))

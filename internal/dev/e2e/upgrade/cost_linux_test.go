@@ -30,7 +30,7 @@ const costSeeds = 128
 func TestCostOfARun(t *testing.T) {
 	need.Full(t)
 	need.Git(t, root, "rev-parse", "--verify", *release+"^{commit}") // sourceOf would only skip the test
-	ours, theirs := buildScenarios(t, present), buildScenarios(t, *release)
+	ours, theirs := buildScenarios(t, current), buildScenarios(t, *release)
 	pinToOneCore(t)
 	report := func(what string, our, their time.Duration) {
 		t.Logf("%-16s %.2f times the CPU time of %s: %v a run, against %v", what, our.Seconds()/their.Seconds(),

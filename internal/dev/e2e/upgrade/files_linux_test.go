@@ -123,21 +123,21 @@ func inModule(p project, variables ...string) project {
 // If windtunnel blocks a write to a file of the user, only a failure from before that write is reported.
 func TestARunWithARefusalHasOnlyTheFailureThatCameBefore(t *testing.T) {
 	need.Compiler(t)
-	p := inModule(newWriter(t, present, plain), "CORRECT=1", "FIRST=need $REAL/settings -", "SECOND=write $REAL/new -")
-	out := p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds)
+	p := inModule(newWriter(t, current, plain), "CORRECT=1", "FIRST=need $REAL/settings -", "SECOND=write $REAL/new -")
+	out := p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+fixedFlags)
 	require.Regexp(t, `not searched: \S+TestFirst: it writes \S+/home/settings at \S+go:\d+, .*--in-place`, out)
 	require.Regexp(t, `not searched: \S+TestSecond: it writes \S+/home/new`, out, "a passing test is left out, too")
 	require.NotContains(t, out, "after the write")
 
 	t.Setenv("FIRST", "fail - -\nneed $REAL/settings -")
-	require.Contains(t, p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+bounds), "before the write")
+	require.Contains(t, p.expect(exitcode.NotStarted, "test ./shop --seeds 2"+fixedFlags), "before the write")
 }
 
 func TestAnInPlaceSearchStopsAfterADeadlockAndKeepsMovedFiles(t *testing.T) {
 	need.Compiler(t)
 	tmp := project{t: t, folder: t.TempDir()}
-	p := inModule(newWriter(t, present, plain), "FIRST=aside $SOURCE/key $TEMP/key", "CORRECT=1", "TMPDIR="+tmp.folder)
-	const search = "test ./shop --in-place --run First --parallel 2 --seeds 200 --failures .failures" + bounds
+	p := inModule(newWriter(t, current, plain), "FIRST=aside $SOURCE/key $TEMP/key", "CORRECT=1", "TMPDIR="+tmp.folder)
+	const search = "test ./shop --in-place --run First --parallel 2 --seeds 200 --failures .failures" + fixedFlags
 	before := p.contents()
 	require.Contains(t, p.expect(exitcode.OK, search), "searched 1 of 1")
 	require.Equal(t, before, p.contents())
@@ -150,19 +150,19 @@ func TestAnInPlaceSearchStopsAfterADeadlockAndKeepsMovedFiles(t *testing.T) {
 // Tests write to a private copy of their module, but reports and failure files show the paths of the original.
 func TestWritesGoToACopyAndReportsNameTheModule(t *testing.T) {
 	need.Compiler(t)
-	p, tmp := project{t, t.TempDir(), commandOf(t, present)}, t.TempDir()
-	p.copy(habits(), ".")
+	p, tmp := project{t, t.TempDir(), commandOf(t, current)}, t.TempDir()
+	p.copy(habitsModule(), ".")
 	p.write("files/.windtunnel-left/work.txt", "of an earlier release")
 	before := p.contents()
 	t.Setenv("TMPDIR", tmp)
-	const search = "test --seeds 40 --parallel 2 --failures .failures" + bounds
+	const search = "test --seeds 40 --parallel 2 --failures .failures" + fixedFlags
 	out := p.expect(exitcode.OK, search+" ./files --run Rewrites")
 	require.Contains(t, out, "files/testdata/golden.txt, went to a private copy")
 	require.NotContains(t, out, "one at a time")
 
 	out = p.expect(exitcode.Failed, search+" ./files ./aside ./children ./sourcepath -v --min-searched 100")
 	require.NotContains(t, out, "not searched:")
-	file := p.only("aside/.failures/*NamesItsFile*.json")
+	file := p.onlyFile("aside/.failures/*NamesItsFile*.json")
 	for _, text := range []string{out, p.read(file), p.expect(exitcode.Failed, "test --replay", file)} {
 		require.Contains(t, text, "aside/count.txt is lost")
 		require.NotContains(t, text, tmp, "the paths of the private copies must not be shown")

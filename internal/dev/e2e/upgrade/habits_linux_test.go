@@ -31,14 +31,14 @@ type outcome struct {
 	Keys     []string
 }
 
-// habits returns the folder of a sample module whose tests do things that ordinary tests commonly do.
-func habits() string { return filepath.Join(root, "cmd", "windtunnel", "testdata", "habits") }
+// habitsModule returns the folder of a sample module whose tests do things that ordinary tests commonly do.
+func habitsModule() string { return filepath.Join(root, "cmd", "windtunnel", "testdata", "habits") }
 
 // searchHabits searches a new copy of the habits module with the given version of windtunnel.
 func searchHabits(t *testing.T, version, args string) outcome {
 	p := project{t, t.TempDir(), commandOf(t, version)}
-	p.copy(habits(), ".")
-	code, out := p.windtunnel("test --json --seeds 40" + bounds + " " + args)
+	p.copy(habitsModule(), ".")
+	code, out := p.windtunnel("test --json --seeds 40" + fixedFlags + " " + args)
 	o := outcome{Code: code, Statuses: map[string]string{}}
 	for text := range strings.Lines(out) {
 		var line struct{ Type, Test, Status, Key string }
@@ -58,7 +58,7 @@ func searchHabits(t *testing.T, version, args string) outcome {
 func TestCommonTestPatternsKeepTheirVerdicts(t *testing.T) {
 	need.CC(t)
 	searches := []string{"-- ./saves", "./saves -no-such1"}
-	entries, err := os.ReadDir(habits())
+	entries, err := os.ReadDir(habitsModule())
 	require.NoError(t, err)
 	for _, entry := range entries {
 		if entry.IsDir() {
@@ -67,8 +67,8 @@ func TestCommonTestPatternsKeepTheirVerdicts(t *testing.T) {
 	}
 	for _, args := range searches {
 		t.Run(strings.ReplaceAll(args, "./", ""), func(t *testing.T) {
-			now := searchHabits(t, present, "--parallel 1 "+args)
-			require.Equal(t, now, searchHabits(t, present, "--parallel 3 "+args), "with several processes")
+			now := searchHabits(t, current, "--parallel 1 "+args)
+			require.Equal(t, now, searchHabits(t, current, "--parallel 3 "+args), "with several processes")
 			before := searchHabits(t, previous, "--parallel 1 "+args)
 			if change, isListed := changedHabits[args]; isListed {
 				require.NotEqual(t, before, now, "this reason no longer applies: %s", change.reason)
@@ -80,7 +80,7 @@ func TestCommonTestPatternsKeepTheirVerdicts(t *testing.T) {
 				require.Equal(t, before, now, "it differs from %s: fix that, or list it in changedHabits", previous)
 			}
 			t.Setenv("WINDTUNNEL_RUN_SERVER", "off")
-			require.Equal(t, now, searchHabits(t, present, "--parallel 1 "+args), "without the run server")
+			require.Equal(t, now, searchHabits(t, current, "--parallel 1 "+args), "without the run server")
 		})
 	}
 }

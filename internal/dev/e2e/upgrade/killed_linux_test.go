@@ -177,7 +177,7 @@ func startWithoutFirewall(t *testing.T, command *exec.Cmd) error {
 // drawSearch returns the command for a search of generated tests. p is a copy of testdata/writer, and shop is the
 // folder of its package with the tests.
 func (tr trial) drawSearch(p project) *exec.Cmd {
-	words := append([]string{p.command}, strings.Fields("test ./shop --parallel 2 --failures .failures"+bounds)...)
+	words := append([]string{p.command}, strings.Fields("test ./shop --parallel 2 --failures .failures"+fixedFlags)...)
 	if tr.mounts {
 		words = append(ownMounts(), words...)
 	}
@@ -283,7 +283,7 @@ func TestAKilledSearchChangesNoFileAndLosesNoEdit(t *testing.T) {
 		}
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Logf("%+v", tr)
-			harmed, homes := tr.run(t, present, seed)
+			harmed, homes := tr.run(t, current, seed)
 			require.Empty(t, harmed)
 			require.LessOrEqual(t, len(homes), 1, "runs begin with different home folders: %s", homes)
 		})

@@ -17,7 +17,7 @@ import (
 
 // The versions of windtunnel that the tests compare.
 const (
-	present  = "present"  // the source in this clone
+	current  = "present"  // the source in this clone
 	previous = "cd3ad208" // the commit of the latest release
 )
 
@@ -51,7 +51,7 @@ func mustRun(t *testing.T, folder, program string, args ...string) {
 // sourceOf returns the folder of a version. The variable RELEASES may name a folder with the sources of releases, each
 // in a folder named after its commit.
 func sourceOf(t *testing.T, version string) string {
-	if version == present {
+	if version == current {
 		return root
 	}
 	for _, parent := range []string{os.Getenv("RELEASES"), scratch} {
@@ -118,8 +118,8 @@ func (p project) write(name, text string) {
 	require.NoError(p.t, os.WriteFile(p.path(name), []byte(text), 0o600))
 }
 
-// only returns the one file that matches a pattern.
-func (p project) only(pattern string) string {
+// onlyFile returns the one file that matches a pattern.
+func (p project) onlyFile(pattern string) string {
 	paths, err := filepath.Glob(p.path(pattern))
 	require.NoError(p.t, err)
 	require.Len(p.t, paths, 1, pattern)
@@ -129,7 +129,7 @@ func (p project) only(pattern string) string {
 // accept copies the failure file that matches a pattern from "merged", the output of windtunnel merge, to a folder, and
 // lists it in that folder's accepted.yaml. The folder may be "merged" itself.
 func (p project) accept(pattern, folder string) {
-	name := filepath.Base(p.only("merged/" + pattern))
+	name := filepath.Base(p.onlyFile("merged/" + pattern))
 	p.write(folder+"/"+name, p.read("merged/"+name))
 	p.write(folder+"/accepted.yaml", "format: 1\naccepted:\n  "+name+": we live with it\n")
 }
@@ -151,8 +151,8 @@ func (p project) expect(want int, line string, args ...string) string {
 	return out
 }
 
-// bounds has the flags that make a search independent of the speed of the machine.
-const bounds = " --seed 1 --for 1h --shrink 0"
+// fixedFlags has the flags that make a search independent of the speed of the machine.
+const fixedFlags = " --seed 1 --for 1h --shrink 0"
 
 // night is what a nightly job of CI reports.
 type night struct {
@@ -166,7 +166,7 @@ func (p project) runNight(search string, args ...string) night {
 	p.remove("shard")
 	require.NoError(p.t, os.MkdirAll(p.path("merged"), 0o750))
 	p.copy(p.path("merged"), "shard")
-	code, out := p.windtunnel(search+bounds+" --shard 1/1 --out shard --json", args...)
+	code, out := p.windtunnel(search+fixedFlags+" --shard 1/1 --out shard --json", args...)
 	n := night{SearchCode: code, Tests: map[string]string{}}
 	for text := range strings.Lines(out) {
 		var line struct{ Type, Test, Status string }

@@ -22,11 +22,11 @@ func (p project) in(t *testing.T) project { return project{t, p.folder, p.comman
 // inModule makes commands run in the writer's module, with the given environment variables.
 func TestAWriteToTheHomeFolderGoesToAPrivateOne(t *testing.T) {
 	need.Compiler(t)
-	writer := newWriter(t, present, plain)
+	writer := newWriter(t, current, plain)
 	writer.write("home/.gitconfig", "[user]\nname = Ada\n")
 	writer.write("home/go/pkg/mod/downloaded", "a module")
 	p, before := inModule(writer, "GOPATH=", "GOMODCACHE=", "CORRECT=1"), writer.contents()
-	const search = "test --seeds 20 --parallel 2 --min-searched 100 --failures .failures" + bounds
+	const search = "test --seeds 20 --parallel 2 --min-searched 100 --failures .failures" + fixedFlags
 	require.Contains(t, p.expect(exitcode.OK, search+" ./everyday --run Home"), "searched 3 of 3")
 
 	// Each test needs the folder that init or TestMain of its package has made. The variables are scripts of file
@@ -45,9 +45,9 @@ func TestGitWorksInAWorktreeAndInASubmodule(t *testing.T) {
 	need.Compiler(t)
 	for _, l := range []layout{worktree, submodule} {
 		t.Run(string(l), func(t *testing.T) {
-			writer := newWriter(t, present, l)
+			writer := newWriter(t, current, l)
 			p, before := inModule(writer), writer.contents()
-			out := p.expect(exitcode.OK, "test ./everyday --run Git --seeds 20 --failures .failures"+bounds)
+			out := p.expect(exitcode.OK, "test ./everyday --run Git --seeds 20 --failures .failures"+fixedFlags)
 			require.Contains(t, out, "searched 2 of 2")
 			require.Equal(t, before, writer.contents())
 		})
@@ -59,19 +59,19 @@ func TestTheSeccompFilterCausesNoEINTRInChildProcesses(t *testing.T) {
 	if runtime.GOARCH != "amd64" {
 		t.Skip("only amd64 can restart a call")
 	}
-	writer, ticker := newWriter(t, present, plain), filepath.Join(t.TempDir(), "ticker")
+	writer, ticker := newWriter(t, current, plain), filepath.Join(t.TempDir(), "ticker")
 	mustRun(t, "testdata", "cc", "-o", ticker, "ticker.c")
-	inModule(writer, "TICKER="+ticker).expect(exitcode.OK, "test ./signals --seeds 2 --parallel 1"+bounds)
+	inModule(writer, "TICKER="+ticker).expect(exitcode.OK, "test ./signals --seeds 2 --parallel 1"+fixedFlags)
 }
 
 // A refusal is a write to a file of the user that windtunnel has blocked. Such a run must not count as passed.
 func TestARefusalIsNeverAPass(t *testing.T) {
 	need.Compiler(t)
-	writer := newWriter(t, present, plain)
+	writer := newWriter(t, current, plain)
 	module, before := inModule(writer, "SHARED="+t.TempDir()), writer.contents()
 	above, _, _ := strings.Cut(module.read("refused/refused_test.go"), "// the refused write")
 	line := fmt.Sprintf("refused_test.go:%d", 1+strings.Count(above, "\n"))
-	const search = "test ./refused --seeds 60 --failures .failures" + bounds + " --run Passes|"
+	const search = "test ./refused --seeds 60 --failures .failures" + fixedFlags + " --run Passes|"
 
 	for test, code := range map[string]int{
 		"LosesAnUpdate": exitcode.Failed, "ToleratesALoss": exitcode.NotStarted, "NeedsItsWrite": exitcode.NotStarted,
@@ -95,7 +95,7 @@ func TestARefusalIsNeverAPass(t *testing.T) {
 			t.Setenv("REFUSE", place)
 			t.Setenv("CORRECT", "1")
 			out := module.in(t).expect(exitcode.NotStarted,
-				"test ./refused ./shop --seeds 2 --failures .failures"+bounds)
+				"test ./refused ./shop --seeds 2 --failures .failures"+fixedFlags)
 			require.Contains(t, out, "searched 2 of 7 tests")
 			require.Contains(t, out, line)
 			require.NotContains(t, out, "t.TempDir()")
@@ -105,7 +105,7 @@ func TestARefusalIsNeverAPass(t *testing.T) {
 		p := module.in(t)
 		defer p.remove("refused/.failures")
 		p.expect(exitcode.Failed, search+"LosesAnUpdate")
-		name := filepath.Base(p.only("refused/.failures/*.json"))
+		name := filepath.Base(p.onlyFile("refused/.failures/*.json"))
 		t.Setenv("REFUSE", "start")
 		require.Contains(t, p.expect(exitcode.Failed, search+"LosesAnUpdate"), "an update is lost")
 		t.Setenv("CORRECT", "1")

@@ -35,12 +35,12 @@ func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 	require.Len(t, want.Tests, 6)
 
 	for name, versions := range map[string]struct{ command, library string }{
-		"command": {present, previous}, "library": {previous, present}, "both": {present, present},
+		"command": {current, previous}, "library": {previous, current}, "both": {current, current},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newProject(t, old.folder, versions.command, versions.library)
 			require.Equal(t, want, p.runNight("test . --seeds 1"))
-			p.expect(exitcode.OK, "test . --seeds 1 --run Assertion|Passes"+bounds)
+			p.expect(exitcode.OK, "test . --seeds 1 --run Assertion|Passes"+fixedFlags)
 		})
 	}
 }
@@ -50,7 +50,7 @@ func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 	for version, findings := range map[string]int{
 		"78240dc7": 4, "f39a7f30": 4, "e6bd2031": 4, "80e9fd14": 4, "40cd897c": 4, "ce261851": 5, previous: 5,
 	} {
-		p := newProject(t, sample("module"), present, present)
+		p := newProject(t, sample("module"), current, current)
 		p.copy(stored(version, "merged"), "merged") // stored returns a folder that this release has written
 		n := p.runNight("test . --seeds 1")
 		require.Equal(t, slices.Repeat([]string{"known"}, findings), strings.Fields(n.statuses()), version)
@@ -63,8 +63,8 @@ func TestStoredFindingsOfReleasesStayKnown(t *testing.T) {
 
 func TestAStoredFailureOfABusyMachineReplays(t *testing.T) {
 	need.Compiler(t)
-	p := newProject(t, stored("f39a7f30", "flaky"), present, present)
-	out := p.expect(exitcode.Failed, "test --replay", p.only("testdata/failures/*.json"))
+	p := newProject(t, stored("f39a7f30", "flaky"), current, current)
+	out := p.expect(exitcode.Failed, "test --replay", p.onlyFile("testdata/failures/*.json"))
 	require.Contains(t, out, "no receipt after 30ms")
 }
 
@@ -77,7 +77,7 @@ func TestStoredFailuresWithHoldsNeighborsAndSQLiteReplay(t *testing.T) {
 		"sqlite":    {"testdata/failures/*.json", "lost update"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newProject(t, stored("40cd897c", name), present, present)
+			p := newProject(t, stored("40cd897c", name), current, current)
 			if name == "sqlite" {
 				if runtime.GOARCH != "amd64" {
 					t.Skip("a service in Python needs amd64")
@@ -85,9 +85,9 @@ func TestStoredFailuresWithHoldsNeighborsAndSQLiteReplay(t *testing.T) {
 				need.Program(t, "/usr/bin/python3")
 				p.remove("go.work")
 			}
-			require.Contains(t, p.expect(exitcode.Failed, "test -v --replay", p.only(c.file)), c.want)
+			require.Contains(t, p.expect(exitcode.Failed, "test -v --replay", p.onlyFile(c.file)), c.want)
 			if name == "sqlite" {
-				out := p.expect(exitcode.OK, "accept --reason planted", p.only(c.file))
+				out := p.expect(exitcode.OK, "accept --reason planted", p.onlyFile(c.file))
 				require.Contains(t, out, "accepted: races:journey.deposit,deposit")
 				require.NotContains(t, out, "not replayed")
 			}
@@ -106,8 +106,8 @@ func TestStoredFailuresWithFileStepsAndRacingTasksReplay(t *testing.T) {
 		{"tasks", "TestOrders-*.json", "data race at tasks_test.go:24 and tasks_test.go:31"},
 		{"tasks", "TestCounters-*.json", "data race at tasks_test.go:60 and tasks_test.go:60"},
 	} {
-		p := newProject(t, stored("ce261851", c.folder), present, present)
-		out := p.expect(exitcode.Failed, "replay", p.only("testdata/failures/"+c.file))
+		p := newProject(t, stored("ce261851", c.folder), current, current)
+		out := p.expect(exitcode.Failed, "replay", p.onlyFile("testdata/failures/"+c.file))
 		require.Contains(t, out, c.want)
 		if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
 			require.Contains(t, out, "replayed: identical")
@@ -118,8 +118,8 @@ func TestStoredFailuresWithFileStepsAndRacingTasksReplay(t *testing.T) {
 // The failure file is from an earlier release, and its run crashes a node at a chosen moment.
 func TestAStoredFailureWithAnAimedCrashReplays(t *testing.T) {
 	need.Compiler(t)
-	p := newProject(t, stored("cd3ad208", "crashes"), present, present)
-	out := p.expect(exitcode.Failed, "replay", p.only("testdata/failures/*.json"))
+	p := newProject(t, stored("cd3ad208", "crashes"), current, current)
+	out := p.expect(exitcode.Failed, "replay", p.onlyFile("testdata/failures/*.json"))
 	require.Contains(t, out, "16 units have left, and 15 have arrived")
 	require.Contains(t, out, "replayed: identical")
 }
@@ -131,9 +131,9 @@ func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
 	const pattern, oldKey = "*-34-*.json", "depot_test.go:26"
 	for _, folder := range []string{"merged", "testdata/failures"} {
 		for _, replays := range []bool{true, false} {
-			p := newProject(t, sample("module"), present, present)
+			p := newProject(t, sample("module"), current, current)
 			p.copy(sample("merged"), "merged")
-			name, record := p.only("merged/"+pattern), "merged/record/merged.json"
+			name, record := p.onlyFile("merged/"+pattern), "merged/record/merged.json"
 			file, err := explore.ReadFile(p.path(name))
 			require.NoError(t, err)
 			p.write(record, strings.ReplaceAll(p.read(record), file.Failure.Key, oldKey))
@@ -156,7 +156,7 @@ func TestAFindingStaysAcceptedUnderANewKey(t *testing.T) {
 func TestAnAcceptedDataRaceFollowsItsKeyAndHidesNoOther(t *testing.T) {
 	need.CC(t)
 	const search = "test . --race --seeds 1"
-	p := newProject(t, sample("datarace"), present, present)
+	p := newProject(t, sample("datarace"), current, current)
 	p.remove("go.work")
 	p.accept("data-race-*.json", "merged")
 	n := p.runNight(search)
@@ -164,7 +164,7 @@ func TestAnAcceptedDataRaceFollowsItsKeyAndHidesNoOther(t *testing.T) {
 	require.Equal(t, exitcode.OK, n.MergeCode)
 
 	p.accept("data-race-*.json", "testdata/failures")
-	require.Contains(t, p.expect(exitcode.OK, search+bounds), "data race at scale_test.go:11")
+	require.Contains(t, p.expect(exitcode.OK, search+fixedFlags), "data race at scale_test.go:11")
 
 	p.write("scale_test.go", strings.Replace(p.read("scale_test.go"), "step = weigh", "step = count", 1))
 	n = p.runNight(search)
@@ -181,7 +181,7 @@ func TestAFindingOfTheRacesCommandStaysKnownOrAccepted(t *testing.T) {
 	need.Installed(t, "Flask or psycopg2", exec.Command(python, "-c", "import flask, psycopg2").Run() == nil)
 	service := []string{"--setup", "psql -q -f schema.sql", "--", python, "app.py"}
 	for _, version := range []string{"78240dc7", "f39a7f30"} {
-		p := newProject(t, sample("races"), present, present)
+		p := newProject(t, sample("races"), current, current)
 		p.remove("go.work")
 		p.remove("merged")
 		p.copy(stored(version, "races/merged"), "merged")
@@ -196,12 +196,12 @@ func TestAFindingOfTheRacesCommandStaysKnownOrAccepted(t *testing.T) {
 
 func TestAChangeWhoseTestsAllSkipPassesWithANote(t *testing.T) {
 	need.Compiler(t)
-	p := project{t, t.TempDir(), commandOf(t, present)}
+	p := project{t, t.TempDir(), commandOf(t, current)}
 	p.write("go.mod", "module example.com/a\n\ngo 1.26.0\n")
 	for _, args := range []string{"init", "add .", "commit -m first"} {
 		need.Git(t, p.folder, strings.Fields(args)...)
 	}
-	const search = "test . --changed-since HEAD" + bounds
+	const search = "test . --changed-since HEAD" + fixedFlags
 	for _, main := range []string{"", "func TestMain(*testing.M) {}"} {
 		p.write("a_test.go", `package a
 			import ("os"; "testing")
@@ -215,7 +215,7 @@ func TestAChangeWhoseTestsAllSkipPassesWithANote(t *testing.T) {
 		p.expect(exitcode.OK, "merge shard")
 		p.expect(exitcode.Incomplete, search+" --min-searched 1")
 	}
-	p.expect(exitcode.NotStarted, "test ."+bounds)
+	p.expect(exitcode.NotStarted, "test ."+fixedFlags)
 }
 
 const predatesLibrary = "the command windtunnel predates the library"
@@ -223,15 +223,15 @@ const predatesLibrary = "the command windtunnel predates the library"
 // The library in testdata/later announces a newer protocol version than the command knows.
 func TestALaterLibraryFailsTheSearchWithTheRemedy(t *testing.T) {
 	need.Compiler(t)
-	p := newProject(t, filepath.Join("testdata", "later"), present, present)
-	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+bounds), predatesLibrary)
+	p := newProject(t, filepath.Join("testdata", "later"), current, current)
+	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+fixedFlags), predatesLibrary)
 }
 
 // The library of 0a92090c sends no records, so this command would see neither its clusters nor its findings.
 func TestAnEarlierLibraryIsRefusedWithTheRemedy(t *testing.T) {
 	need.Compiler(t)
-	p := newProject(t, sample("module"), present, "0a92090c")
-	command := exec.Command(p.command, strings.Fields("test . --seeds 1"+bounds)...)
+	p := newProject(t, sample("module"), current, "0a92090c")
+	command := exec.Command(p.command, strings.Fields("test . --seeds 1"+fixedFlags)...)
 	command.Dir = p.folder
 	printed, _ := command.CombinedOutput() // The exit code is checked.
 	require.Equal(t, exitcode.NotStarted, command.ProcessState.ExitCode(), "%s", printed)
@@ -241,8 +241,8 @@ func TestAnEarlierLibraryIsRefusedWithTheRemedy(t *testing.T) {
 // This test runs only in the full suite, because the earlier command must compile its own standard library.
 func TestAnEarlierCommandFailsWithTheRemedy(t *testing.T) {
 	need.Full(t)
-	p := newProject(t, sample("module"), "0a92090c", present)
+	p := newProject(t, sample("module"), "0a92090c", current)
 	for _, test := range []string{"Type", "Cluster"} {
-		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+bounds), predatesLibrary)
+		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+fixedFlags), predatesLibrary)
 	}
 }

@@ -108,13 +108,13 @@ type Ledger struct {
 	prefix string
 	log    *slog.Logger
 
-	mu       sync.Mutex      // held during a claim, a reading or a commit
-	version  version         // as this process wrote or read it last
-	unsure   bool            // the outcome of the last transaction is not known
-	isLarge  map[string]bool // the keys of records that are stored in parts; nil until Read
-	compact  time.Time       // when to compact the history next
-	revision int64           // the next compaction removes the history up to this revision
-	written  int             // bytes since that revision
+	mu        sync.Mutex      // held during a claim, a reading or a commit
+	version   version         // as this process wrote or read it last
+	unsure    bool            // the outcome of the last transaction is not known
+	isLarge   map[string]bool // the keys of records that are stored in parts; nil until Read
+	compactAt time.Time       // when to compact the history next
+	revision  int64           // the next compaction removes the history up to this revision
+	written   int             // bytes since that revision
 
 	leaseMu sync.Mutex // held during a call for the lease
 	lease   clientv3.LeaseID
@@ -128,7 +128,7 @@ func Open(c Config) (*Ledger, error) {
 	if c.Prefix != "" {
 		l.prefix = c.Prefix + "/"
 	}
-	l.members, l.slow = len(c.Endpoints), make(chan struct{}, 1)
+	l.members, l.slowCalls = len(c.Endpoints), make(chan struct{}, 1)
 	l.opening.Store(true)
 	defer l.opening.Store(false)
 	config := clientv3.Config{
@@ -168,7 +168,7 @@ func (l *Ledger) Claim(ctx context.Context) (uint64, error) {
 			continue // another process was faster
 		}
 		l.isLarge = nil
-		if err := l.finish(ctx); err != nil {
+		if err := l.finishRedo(ctx); err != nil {
 			return 0, err
 		}
 		return next.token, nil
@@ -191,7 +191,7 @@ func (l *Ledger) Read(ctx context.Context, f func(key string, value []byte) erro
 		if err != nil {
 			return err
 		}
-		limit = nextPage(page, time.Since(asked))
+		limit = nextPageSize(page, time.Since(asked))
 		if from == prefix { // read all later pages at the first page's revision
 			options = append(options, clientv3.WithRev(page.Header.Revision))
 		}
@@ -217,9 +217,9 @@ func (l *Ledger) Read(ctx context.Context, f func(key string, value []byte) erro
 	}
 }
 
-// nextPage returns how many records to read next, given the previous page and how long it took. For each page etcd
+// nextPageSize returns how many records to read next, given the previous page and how long it took. For each page etcd
 // visits all keys that follow it, so small pages make reading the ledger quadratic, and no gate leads until it is read.
-func nextPage(page *clientv3.GetResponse, took time.Duration) int64 {
+func nextPageSize(page *clientv3.GetResponse, took time.Duration) int64 {
 	records, bytes := len(page.Kvs), 1
 	for _, record := range page.Kvs {
 		bytes += len(record.Key) + len(record.Value)
@@ -268,7 +268,7 @@ func (l *Ledger) Commit(ctx context.Context, token uint64, changes []ledger.Chan
 		l.version = current
 	}
 	if l.version.redo > 0 {
-		if err := l.finish(ctx); err != nil {
+		if err := l.finishRedo(ctx); err != nil {
 			return err
 		}
 	}
@@ -337,7 +337,7 @@ func (l *Ledger) transact(ctx context.Context, current, next version, operations
 // compactHistory removes old versions of keys now and then. A failure does not fail the commit, and is only logged.
 func (l *Ledger) compactHistory(ctx context.Context, revision int64) {
 	now := time.Now()
-	if now.Before(l.compact) && l.written < compactBytes {
+	if now.Before(l.compactAt) && l.written < compactBytes {
 		return
 	}
 	if l.revision > 0 {
@@ -348,7 +348,7 @@ func (l *Ledger) compactHistory(ctx context.Context, revision int64) {
 				"gate's user the role root, or start etcd with --auto-compaction-retention=5m", "error", l.explain(err))
 		}
 	}
-	l.compact, l.revision, l.written = now.Add(compactInterval), revision, 0
+	l.compactAt, l.revision, l.written = now.Add(compactInterval), revision, 0
 }
 
 func (l *Ledger) get(ctx context.Context, key string, options ...clientv3.OpOption) (*clientv3.GetResponse, error) {

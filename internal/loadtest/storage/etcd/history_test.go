@@ -112,7 +112,7 @@ func TestAFailedCompactionIsLogged(t *testing.T) {
 		l := (&simulated{history: map[int64]int{}, refusal: refusal}).open()
 		l.log = slog.New(slog.NewTextHandler(&log, nil))
 		for range 2 {
-			l.compact = time.Time{}
+			l.compactAt = time.Time{}
 			require.NoError(t, l.Commit(t.Context(), 1, []ledger.Change{{Key: "state"}}))
 		}
 		require.Equal(t, logged, strings.Contains(log.String(), "not compacted"), refusal)
@@ -157,8 +157,8 @@ func TestAPageIsBoundedInBytesAndTime(t *testing.T) {
 		}
 		return p
 	}
-	require.EqualValues(t, 256, nextPage(page(64, 100), 0))
-	require.EqualValues(t, 64, nextPage(page(64, 100), time.Second))
-	require.EqualValues(t, 20, nextPage(page(64, 100<<10), 0))
-	require.EqualValues(t, 1, nextPage(page(1, 3<<20), 0))
+	require.EqualValues(t, 256, nextPageSize(page(64, 100), 0))
+	require.EqualValues(t, 64, nextPageSize(page(64, 100), time.Second))
+	require.EqualValues(t, 20, nextPageSize(page(64, 100<<10), 0))
+	require.EqualValues(t, 1, nextPageSize(page(1, 3<<20), 0))
 }

@@ -114,11 +114,11 @@ func (l *Ledger) commitLarge(ctx context.Context, changes []ledger.Change) error
 	if err := l.write(ctx, next, nil); err != nil {
 		return err
 	}
-	return l.finish(ctx)
+	return l.finishRedo(ctx)
 }
 
-// finish writes the records of a large commit that is in effect, and deletes its redo keys.
-func (l *Ledger) finish(ctx context.Context) error {
+// finishRedo writes the records of a large commit that is in effect, and deletes its redo keys.
+func (l *Ledger) finishRedo(ctx context.Context) error {
 	parts := l.version.redo
 	if parts == 0 {
 		return nil

@@ -21,10 +21,10 @@ import (
 // connections watches the gRPC calls to the members of the cluster. It remembers why the last call could not connect,
 // because etcd's client reports only that the deadline was exceeded.
 type connections struct {
-	members int                    // the number of members
-	slow    chan struct{}          // signals that a call has lasted for slowCall; avoidStalled receives from it
-	failure atomic.Pointer[string] // why the last call could not connect; nil if it could
-	opening atomic.Bool            // the client is being created: see observe
+	members   int                    // the number of members
+	slowCalls chan struct{}          // signals that a call has lasted for slowCall; avoidStalled receives from it
+	failure   atomic.Pointer[string] // why the last call could not connect; nil if it could
+	opening   atomic.Bool            // the client is being created: see observe
 }
 
 // observe is a gRPC interceptor that sees each single try of etcd's client. A client with a password requests a token

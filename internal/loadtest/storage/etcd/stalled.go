@@ -27,7 +27,7 @@ func (l *Ledger) avoidStalled(config clientv3.Config) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-l.slow:
+		case <-l.slowCalls:
 		case <-again:
 		}
 		next := l.responding(ctx, config)
@@ -71,7 +71,7 @@ func (l *Ledger) responding(ctx context.Context, config clientv3.Config) []strin
 // reportSlow requests a check of the members, unless a request is already pending.
 func (c *connections) reportSlow() {
 	select {
-	case c.slow <- struct{}{}:
+	case c.slowCalls <- struct{}{}:
 	default:
 	}
 }

@@ -14,11 +14,11 @@ import (
 
 // container is a database server, or Ryuk, the container by which testcontainers cleans up.
 type container struct {
-	id, name string
-	node     string // node is the container's node name in the run. It is empty for Ryuk.
-	image    Image
-	config   config
-	host     hostConfig
+	id, name     string
+	node         string // node is the container's node name in the run. It is empty for Ryuk.
+	image        Image
+	config       config
+	hostSettings hostConfig
 	// rawHost is the HostConfig as the client has sent it. Most of its fields have no effect here.
 	rawHost  json.RawMessage
 	files    files
@@ -110,7 +110,7 @@ func (e *Engine) create(r *request) error {
 		HostConfig       json.RawMessage
 		NetworkingConfig struct{ EndpointsConfig map[string]json.RawMessage }
 	}
-	err := cmp.Or(r.decode(&c.config), r.decode(&parts), r.decode(&struct{ HostConfig *hostConfig }{&c.host}))
+	err := cmp.Or(r.decode(&c.config), r.decode(&parts), r.decode(&struct{ HostConfig *hostConfig }{&c.hostSettings}))
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (e *Engine) create(r *request) error {
 	c.name, c.config.Hostname = cmp.Or(c.name, c.node, "ryuk"), cmp.Or(c.config.Hostname, c.id[:12])
 	c.exposePorts()
 	e.containers = append(e.containers, c)
-	r.json(http.StatusCreated, struct {
+	r.replyJSON(http.StatusCreated, struct {
 		ID       string `json:"Id"`
 		Warnings []string
 	}{c.id, []string{}})
@@ -146,7 +146,7 @@ func (e *Engine) checkNew(c *container) error {
 			"You have to remove (or rename) that container to be able to reuse that name.", c.name, other.id)
 	case c.config.Labels["com.docker.compose.project"] != "":
 		return refuse("Docker Compose")
-	case len(c.host.VolumesFrom) > 0:
+	case len(c.hostSettings.VolumesFrom) > 0:
 		return refuse("the volumes of another container")
 	case len(e.containers) == maxContainers:
 		return refuse("more than %d containers at a time", maxContainers)

@@ -19,12 +19,12 @@ type Engine struct {
 	host  Host
 	tasks scheduler
 
-	containers []*container
-	networks   []*network
-	execs      map[string]*execution
-	ids        int // ids counts the things that have been given an ID.
-	created    int // created counts the containers.
-	ports      int // ports counts the host ports that the engine has chosen.
+	containers  []*container
+	networks    []*network
+	execs       map[string]*execution
+	ids         int // ids counts the things that have been given an ID.
+	created     int // created counts the containers.
+	portsChosen int // portsChosen counts the host ports that the engine has chosen.
 
 	refused []Refused
 	exits   []string // descriptions of the containers that have failed
@@ -105,7 +105,7 @@ func (e *Engine) respond(r *request, err error) {
 	if e.noteRefusal(err) {
 		status = http.StatusNotImplemented // Clients do not retry this status.
 	}
-	r.json(status, struct {
+	r.replyJSON(status, struct {
 		Message string `json:"message"`
 	}{err.Error()})
 }
@@ -130,12 +130,12 @@ func (e *Engine) route(r *request) error {
 	case call == "GET /_ping", call == "HEAD /_ping":
 		r.reply(http.StatusOK, "text/plain", []byte("OK"))
 	case call == "GET /version":
-		r.json(http.StatusOK, struct {
+		r.replyJSON(http.StatusOK, struct {
 			Version, MinAPIVersion, Os, Arch string
 			APIVersion                       string `json:"ApiVersion"`
 		}{engineVersion, "1.24", "linux", runtime.GOARCH, apiVersion})
 	case call == "GET /info":
-		r.json(http.StatusOK, struct{ ServerVersion, OperatingSystem, OSType, Name string }{
+		r.replyJSON(http.StatusOK, struct{ ServerVersion, OperatingSystem, OSType, Name string }{
 			engineVersion, "windtunnel", "linux", "windtunnel",
 		})
 	case call == "POST /build", call == "POST /session":

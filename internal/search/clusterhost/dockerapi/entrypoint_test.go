@@ -90,9 +90,9 @@ func TestServersGetTheirSafeArguments(t *testing.T) {
 func TestDataThatOutlivesAContainerIsRefused(t *testing.T) {
 	need.Linux(t)
 	c := newContainer(t, "postgres", "")
-	c.host.Binds = []string{"/var/lib/postgresql/data", t.TempDir() + ":" + initFolder + ":ro"}
+	c.hostSettings.Binds = []string{"/var/lib/postgresql/data", t.TempDir() + ":" + initFolder + ":ro"}
 	require.NoError(t, c.readMounts())
-	c.host.Binds = []string{"data:/var/lib/postgresql/data"}
+	c.hostSettings.Binds = []string{"data:/var/lib/postgresql/data"}
 	require.ErrorAs(t, c.readMounts(), new(Refusal))
 }
 

@@ -45,7 +45,7 @@ func (e *Engine) createExec(r *request, c *container) error {
 	}
 	id := e.newID()
 	e.execs[id] = x
-	r.json(http.StatusCreated, struct {
+	r.replyJSON(http.StatusCreated, struct {
 		ID string `json:"Id"`
 	}{id})
 	return nil
@@ -59,7 +59,7 @@ func (e *Engine) serveExec(r *request, id, action string) error {
 	case call == "POST start":
 		return e.startExec(r, x)
 	case call == "GET json":
-		r.json(http.StatusOK, struct {
+		r.replyJSON(http.StatusOK, struct {
 			ID, ContainerID string
 			Running         bool
 			ExitCode        *int `json:",omitempty"`

@@ -82,8 +82,8 @@ type mount struct{ Type, Source, Target string }
 
 // mounts returns the container's mounts, in whichever form the client has specified them.
 func (c *container) mounts() []mount {
-	all := slices.Clone(c.host.Mounts)
-	for _, bind := range c.host.Binds {
+	all := slices.Clone(c.hostSettings.Mounts)
+	for _, bind := range c.hostSettings.Binds {
 		source, rest, hasTarget := strings.Cut(bind, ":")
 		target, _, _ := strings.Cut(rest, ":")
 		switch {
@@ -94,7 +94,7 @@ func (c *container) mounts() []mount {
 			all = append(all, mount{"volume", source, target})
 		}
 	}
-	for _, target := range slices.Sorted(maps.Keys(c.host.Tmpfs)) {
+	for _, target := range slices.Sorted(maps.Keys(c.hostSettings.Tmpfs)) {
 		all = append(all, mount{Type: "tmpfs", Target: target})
 	}
 	return all

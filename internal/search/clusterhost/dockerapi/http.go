@@ -94,31 +94,31 @@ func hasLabels(labels map[string]string, filters []string) bool {
 	})
 }
 
-// passes reports whether a filter has no values, or has a value that matches.
-func passes(values []string, matches func(string) bool) bool {
+// matchesFilter reports whether a filter has no values, or has a value that matches.
+func matchesFilter(values []string, matches func(string) bool) bool {
 	return len(values) == 0 || slices.ContainsFunc(values, matches)
 }
 
-// head sends the status line and the headers of a response. Without a length, the body ends with the connection.
-func (r *request) head(status int, headers string) {
+// sendHeader sends the status line and the headers of a response. Without a length, the body ends with the connection.
+func (r *request) sendHeader(status int, headers string) {
 	fmt.Fprintf(r.conn, "HTTP/1.1 %d %s\r\nApi-Version: %s\r\nOstype: linux\r\n%s\r\n",
 		status, http.StatusText(status), apiVersion, headers)
 }
 
-// closes is the header that ends the connection after a response.
-const closes = "Connection: close\r\n"
+// closeHeader is the header that ends the connection after a response.
+const closeHeader = "Connection: close\r\n"
 
 func (r *request) reply(status int, contentType string, body []byte) {
-	r.head(status, fmt.Sprintf("%sContent-Type: %s\r\nContent-Length: %d\r\n", closes, contentType, len(body)))
+	r.sendHeader(status, fmt.Sprintf("%sContent-Type: %s\r\nContent-Length: %d\r\n", closeHeader, contentType, len(body)))
 	if r.Request == nil || r.Method != http.MethodHead {
 		_, _ = r.conn.Write(body) // never fails
 	}
 }
 
-// empty sends a response without a body.
-func (r *request) empty(status int) { r.head(status, closes) }
+// replyEmpty sends a response without a body.
+func (r *request) replyEmpty(status int) { r.sendHeader(status, closeHeader) }
 
-func (r *request) json(status int, value any) {
+func (r *request) replyJSON(status int, value any) {
 	body, _ := json.Marshal(value) // only plain values
 	r.reply(status, "application/json", append(body, '\n'))
 }
@@ -132,7 +132,7 @@ const (
 // beginOutput sends the headers of a response whose body is the output of a program. It returns the writers for the
 // program's standard output and standard error.
 func (r *request) beginOutput(tty bool) (out, errs io.Writer) {
-	status, headers, format := http.StatusOK, closes, "multiplexed"
+	status, headers, format := http.StatusOK, closeHeader, "multiplexed"
 	if r.Header.Get("Upgrade") != "" {
 		status, headers = http.StatusSwitchingProtocols, "Connection: Upgrade\r\nUpgrade: tcp\r\n"
 	}
@@ -140,7 +140,7 @@ func (r *request) beginOutput(tty bool) (out, errs io.Writer) {
 	if tty {
 		out, errs, format = terminal{r.conn}, terminal{r.conn}, "raw"
 	}
-	r.head(status, headers+"Content-Type: application/vnd.docker."+format+"-stream\r\n")
+	r.sendHeader(status, headers+"Content-Type: application/vnd.docker."+format+"-stream\r\n")
 	return out, errs
 }
 

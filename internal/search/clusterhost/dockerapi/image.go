@@ -100,7 +100,7 @@ func (i Image) id() string { return fmt.Sprintf("sha256:%x", sha256.Sum256([]byt
 func (e *Engine) serveImages(r *request, rest string) error {
 	switch name, inspects := strings.CutSuffix(rest, "/json"); {
 	case r.Method == http.MethodGet && rest == "json":
-		r.json(http.StatusOK, []struct{}{})
+		r.replyJSON(http.StatusOK, []struct{}{})
 	case r.Method == http.MethodPost && rest == "create":
 		name = r.query("fromImage")
 		if tag := r.query("tag"); tag != "" && !strings.Contains(tag, ":") { // A tag with a colon is a digest.
@@ -109,13 +109,13 @@ func (e *Engine) serveImages(r *request, rest string) error {
 		if _, err := parseImage(cmp.Or(name, r.query("fromSrc"))); err != nil {
 			return err
 		}
-		r.json(http.StatusOK, struct {
+		r.replyJSON(http.StatusOK, struct {
 			Status string `json:"status"`
 		}{"Status: Image is up to date for " + name})
 	case r.Method == http.MethodGet && inspects:
 		return inspectImage(r, name)
 	case r.Method == http.MethodDelete:
-		r.json(http.StatusOK, []struct{ Untagged string }{{name}})
+		r.replyJSON(http.StatusOK, []struct{ Untagged string }{{name}})
 	default:
 		return refuse("the endpoint %s /images/%s", r.Method, rest)
 	}
@@ -141,6 +141,6 @@ func inspectImage(r *request, name string) error {
 	if version := versionPrefix.FindStringSubmatch(r.URL.Path); version != nil && version[1] < "1.45" {
 		response.ContainerConfig = response.Config // Clients of API versions before 1.45 read this field.
 	}
-	r.json(http.StatusOK, response)
+	r.replyJSON(http.StatusOK, response)
 	return nil
 }

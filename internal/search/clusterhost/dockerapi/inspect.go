@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// gateway is the address at which a test that itself runs in a container looks for published ports.
-const gateway = "127.0.0.1"
+// gatewayAddress is the address at which a test that itself runs in a container looks for published ports.
+const gatewayAddress = "127.0.0.1"
 
 // The types in this file are parts of the responses of Docker's API to inspecting and listing containers.
 type containerState struct {
@@ -32,8 +32,8 @@ type networkSettings struct {
 
 func (e *Engine) networkSettings(c *container) networkSettings {
 	s := networkSettings{Ports: map[string][]binding{}, Networks: map[string]endpoint{}}
-	if c.isUp() && c.host.NetworkMode != "host" {
-		s.Ports, s.IPAddress, s.Gateway = c.ports, c.address, gateway
+	if c.isUp() && c.hostSettings.NetworkMode != "host" {
+		s.Ports, s.IPAddress, s.Gateway = c.ports, c.address, gatewayAddress
 	}
 	for _, n := range e.networks {
 		if slices.Contains(c.networks, n.ID) {
@@ -48,7 +48,7 @@ func (e *Engine) inspect(r *request, c *container) error {
 	if len(host) == 0 || string(host) == "null" {
 		host = json.RawMessage("{}")
 	}
-	r.json(http.StatusOK, struct {
+	r.replyJSON(http.StatusOK, struct {
 		ID              string `json:"Id"`
 		Name, Image     string
 		Created         time.Time
@@ -96,7 +96,7 @@ func (e *Engine) list(r *request) error {
 			all = append(all, e.summary(c))
 		}
 	}
-	r.json(http.StatusOK, orEmpty(all))
+	r.replyJSON(http.StatusOK, orEmpty(all))
 	return nil
 }
 
@@ -106,10 +106,10 @@ func (c *container) passes(filters map[string][]string) bool {
 		name, err := regexp.Compile(pattern)
 		return err == nil && (name.MatchString(c.name) || name.MatchString("/"+c.name))
 	}
-	return hasLabels(c.config.Labels, filters["label"]) && passes(filters["name"], hasName) &&
-		passes(filters["id"], func(id string) bool { return strings.HasPrefix(c.id, id) }) &&
-		passes(filters["status"], func(s string) bool { return state(s) == c.state }) &&
-		passes(filters["ancestor"], func(image string) bool { return image == c.image.Name })
+	return hasLabels(c.config.Labels, filters["label"]) && matchesFilter(filters["name"], hasName) &&
+		matchesFilter(filters["id"], func(id string) bool { return strings.HasPrefix(c.id, id) }) &&
+		matchesFilter(filters["status"], func(s string) bool { return state(s) == c.state }) &&
+		matchesFilter(filters["ancestor"], func(image string) bool { return image == c.image.Name })
 }
 
 func (e *Engine) summary(c *container) containerSummary {

@@ -17,7 +17,7 @@ import (
 // one endpoint of the Docker Engine API with simulated nodes.
 func (e *Engine) serveStart(r *request, c *container) error {
 	if c.isUp() {
-		r.empty(http.StatusNotModified)
+		r.replyEmpty(http.StatusNotModified)
 		return nil
 	}
 	return r.done(e.start(c))
@@ -26,7 +26,7 @@ func (e *Engine) serveStart(r *request, c *container) error {
 // done responds that a request has succeeded, unless there is an error.
 func (r *request) done(err error) error {
 	if err == nil {
-		r.empty(http.StatusNoContent)
+		r.replyEmpty(http.StatusNoContent)
 	}
 	return err
 }
@@ -36,7 +36,7 @@ func (e *Engine) start(c *container) error {
 	if c.starts > 0 && c.hasVolatileData() {
 		return refuse("starting a container again whose data is on a tmpfs")
 	}
-	if err := e.publish(c); err != nil {
+	if err := e.publishPorts(c); err != nil {
 		return err
 	}
 	var err error
@@ -46,7 +46,7 @@ func (e *Engine) start(c *container) error {
 	}
 	code, exits := errors.AsType[Exit](err)
 	if err != nil && !exits {
-		e.unpublish(c)
+		e.unpublishPorts(c)
 		return err
 	}
 	c.state, c.started, c.signalled, c.exitCode = running, e.host.Now(), false, 0
@@ -74,16 +74,16 @@ func (e *Engine) Exited(node string, code int) {
 
 // exit records that the server of a container has exited, and removes the container if it has AutoRemove.
 func (e *Engine) exit(c *container, code int) {
-	e.unpublish(c)
+	e.unpublishPorts(c)
 	c.state, c.exitCode, c.finished = exited, code, e.host.Now()
-	if policy := c.host.RestartPolicy.Name; !c.signalled && policy != "" && policy != "no" {
+	if policy := c.hostSettings.RestartPolicy.Name; !c.signalled && policy != "" && policy != "no" {
 		e.noteRefusal(refuse("the restart policy %s, after an exit of %s", policy, c.image.Name))
 	}
 	if code != 0 && !c.signalled && len(e.exits) < maxReported {
 		e.exits = append(e.exits,
-			fmt.Sprintf("a container of %s has exited with code %d: %s", c.image.Name, code, c.lastWords()))
+			fmt.Sprintf("a container of %s has exited with code %d: %s", c.image.Name, code, c.logTail()))
 	}
-	if c.host.AutoRemove {
+	if c.hostSettings.AutoRemove {
 		e.remove(c)
 	}
 }
@@ -169,7 +169,7 @@ func (e *Engine) stop(r *request, c *container) error {
 
 func (e *Engine) serveStop(r *request, c *container) error {
 	if !c.isUp() {
-		r.empty(http.StatusNotModified)
+		r.replyEmpty(http.StatusNotModified)
 		return nil
 	}
 	return r.done(e.stop(r, c))
@@ -177,10 +177,10 @@ func (e *Engine) serveStop(r *request, c *container) error {
 
 func (e *Engine) serveRestart(r *request, c *container) error {
 	if c.isUp() {
-		removes := c.host.AutoRemove
-		c.host.AutoRemove = false
+		removes := c.hostSettings.AutoRemove
+		c.hostSettings.AutoRemove = false
 		err := e.stop(r, c)
-		c.host.AutoRemove = removes
+		c.hostSettings.AutoRemove = removes
 		if err != nil {
 			return err
 		}
@@ -245,7 +245,7 @@ func (e *Engine) serveWait(r *request, c *container) error {
 	if condition == nil {
 		return failure(http.StatusBadRequest, "invalid condition: %q", r.query("condition"))
 	}
-	r.head(http.StatusOK, closes+"Content-Type: application/json\r\n")
+	r.sendHeader(http.StatusOK, closeHeader+"Content-Type: application/json\r\n")
 	e.tasks.await(condition)
 	fmt.Fprintf(r.conn, "{\"StatusCode\":%d}\n", c.exitCode)
 	return nil

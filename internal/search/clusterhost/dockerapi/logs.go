@@ -42,8 +42,8 @@ func (e *Engine) readOutput(c *container) {
 	e.print(c, c.image.Product.logsTo, e.host.Output(c.node))
 }
 
-// lastWords returns the end of the container's log as one line.
-func (c *container) lastWords() string {
+// logTail returns the end of the container's log as one line.
+func (c *container) logTail() string {
 	const maxLines = 2
 	var lines []string
 	for _, entry := range c.log[max(0, len(c.log)-maxLines):] {

@@ -31,7 +31,7 @@ func (e *Engine) findNetwork(name string) (*network, error) {
 
 // attach connects a new container to the named networks, and to the network that its NetworkMode selects.
 func (e *Engine) attach(c *container, names []string) error {
-	switch mode := c.host.NetworkMode; {
+	switch mode := c.hostSettings.NetworkMode; {
 	case strings.HasPrefix(mode, "container:"):
 		return refuse("sharing the network of another container")
 	case mode == "host", mode == "none":
@@ -64,10 +64,10 @@ func (e *Engine) serveNetworks(r *request, name, action string) error {
 	}
 	switch r.Method + " " + action {
 	case "GET ":
-		r.json(http.StatusOK, e.describeNetwork(n))
+		r.replyJSON(http.StatusOK, e.describeNetwork(n))
 	case "DELETE ":
 		e.networks = slices.DeleteFunc(e.networks, func(other *network) bool { return other == n })
-		r.empty(http.StatusNoContent)
+		r.replyEmpty(http.StatusNoContent)
 	case "POST connect", "POST disconnect":
 		return e.connect(r, n, action == "connect")
 	default:
@@ -89,7 +89,7 @@ func (e *Engine) createNetwork(r *request) error {
 	}
 	n.ID, n.Driver = e.newID(), cmp.Or(n.Driver, "bridge")
 	e.networks = append(e.networks, n)
-	r.json(http.StatusCreated, struct {
+	r.replyJSON(http.StatusCreated, struct {
 		ID      string `json:"Id"`
 		Warning string
 	}{ID: n.ID})
@@ -125,7 +125,7 @@ type networkDescription struct {
 
 func (e *Engine) describeNetwork(n *network) networkDescription {
 	d := networkDescription{network: *n, Containers: map[string]struct{ Name string }{}}
-	d.IPAM.Config = []struct{ Gateway string }{{gateway}}
+	d.IPAM.Config = []struct{ Gateway string }{{gatewayAddress}}
 	for _, c := range e.containers {
 		if c.isUp() && slices.Contains(c.networks, n.ID) {
 			d.Containers[c.id] = struct{ Name string }{c.name}
@@ -142,10 +142,10 @@ func (e *Engine) listNetworks(r *request) error {
 	var all []networkDescription
 	for _, n := range e.networks {
 		hasName := func(part string) bool { return strings.Contains(n.Name, strings.Trim(part, "^$")) }
-		if passes(filters["name"], hasName) && hasLabels(n.Labels, filters["label"]) {
+		if matchesFilter(filters["name"], hasName) && hasLabels(n.Labels, filters["label"]) {
 			all = append(all, e.describeNetwork(n))
 		}
 	}
-	r.json(http.StatusOK, orEmpty(all))
+	r.replyJSON(http.StatusOK, orEmpty(all))
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 // separates the spellings of one option.
 type options struct {
 	values, switches string // the options that take a value, and the options that take none
-	leading          bool   // The first operand ends the options.
+	stopsAtOperand   bool   // The first operand ends the options.
 }
 
 // option is an option on a command line, named by its first spelling.
@@ -44,7 +44,7 @@ func firstSpelling(list, spelling string) string {
 // parse reads a command as getopt_long does, and refuses unknown options.
 func (known options) parse(command []string) (given givenOptions, operands []string, err error) {
 	for args := slices.Clone(command[1:]); len(args) > 0; args = args[1:] {
-		if len(args[0]) < 2 || args[0][0] != '-' || known.leading && len(operands) > 0 {
+		if len(args[0]) < 2 || args[0][0] != '-' || known.stopsAtOperand && len(operands) > 0 {
 			operands = append(operands, args[0])
 			continue
 		}

@@ -28,43 +28,43 @@ func (c *container) exposePorts() {
 	for port := range c.config.ExposedPorts {
 		exposed[withProtocol(port)] = struct{}{}
 	}
-	for _, port := range slices.Sorted(maps.Keys(c.host.PortBindings)) {
-		exposed[withProtocol(port)], bindings[withProtocol(port)] = struct{}{}, c.host.PortBindings[port]
+	for _, port := range slices.Sorted(maps.Keys(c.hostSettings.PortBindings)) {
+		exposed[withProtocol(port)], bindings[withProtocol(port)] = struct{}{}, c.hostSettings.PortBindings[port]
 	}
-	c.config.ExposedPorts, c.host.PortBindings = exposed, bindings
+	c.config.ExposedPorts, c.hostSettings.PortBindings = exposed, bindings
 }
 
 // wantedBindings returns the port bindings that a client has asked for. An empty HostPort means any port.
 func (c *container) wantedBindings(port string) []binding {
-	wanted, isBound := c.host.PortBindings[port]
+	wanted, isBound := c.hostSettings.PortBindings[port]
 	switch number, _, _ := strings.Cut(port, "/"); {
-	case c.host.NetworkMode == "host":
+	case c.hostSettings.NetworkMode == "host":
 		return []binding{{HostPort: number}}
-	case c.host.NetworkMode == "none":
+	case c.hostSettings.NetworkMode == "none":
 		return nil
-	case len(wanted) == 0 && (isBound || c.host.PublishAllPorts):
+	case len(wanted) == 0 && (isBound || c.hostSettings.PublishAllPorts):
 		return []binding{{}}
 	}
 	return wanted
 }
 
-// publish makes ports of localhost lead to a container. As in Docker, each start gets new ports, unless the client has
-// specified them.
-func (e *Engine) publish(c *container) error {
+// publishPorts makes ports of localhost lead to a container. As in Docker, each start gets new ports, unless the client
+// has specified them.
+func (e *Engine) publishPorts(c *container) error {
 	c.ports = map[string][]binding{}
 	for _, port := range slices.Sorted(maps.Keys(c.config.ExposedPorts)) {
 		c.ports[port] = nil
 		for _, b := range c.wantedBindings(port) {
 			local := leadingNumber(b.HostPort)
 			if local == 0 {
-				local = firstPort + e.ports%portCount
-				e.ports++
+				local = firstPort + e.portsChosen%portCount
+				e.portsChosen++
 			}
 			b = binding{cmp.Or(b.HostIP, "0.0.0.0"), strconv.Itoa(local)}
 			hasPort := slices.ContainsFunc(c.ports[port], func(o binding) bool { return o.HostPort == b.HostPort })
 			if strings.HasSuffix(port, "/tcp") && !hasPort {
 				if err := e.host.Publish(local, c.node, leadingNumber(port)); err != nil {
-					e.unpublish(c)
+					e.unpublishPorts(c)
 					return err
 				}
 			}
@@ -74,7 +74,7 @@ func (e *Engine) publish(c *container) error {
 	return nil
 }
 
-func (e *Engine) unpublish(c *container) {
+func (e *Engine) unpublishPorts(c *container) {
 	for port, bindings := range c.ports {
 		for _, b := range bindings {
 			if strings.HasSuffix(port, "/tcp") {

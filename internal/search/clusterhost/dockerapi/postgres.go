@@ -88,7 +88,7 @@ func (c *container) access(l login) (string, error) {
 	case l.password == "" && method != "trust":
 		return "", entrypointError("Error: Database is uninitialized and superuser password is not specified. " +
 			"Set POSTGRES_PASSWORD, or POSTGRES_HOST_AUTH_METHOD=trust.")
-	case c.host.NetworkMode == "host":
+	case c.hostSettings.NetworkMode == "host":
 		method = "trust"
 	case method == "" && c.usesMD5():
 		method = "md5"

@@ -137,7 +137,7 @@ func (d directive) check() error {
 }
 
 var redisCLIOptions = options{
-	values: "-h -p -n -a|--pass --user", switches: "--raw --no-auth-warning -e -c", leading: true,
+	values: "-h -p -n -a|--pass --user", switches: "--raw --no-auth-warning -e -c", stopsAtOperand: true,
 }
 
 // redisCLI sends one command, and prints its reply as redis-cli does into a pipe.

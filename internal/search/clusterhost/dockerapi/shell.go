@@ -24,7 +24,7 @@ type shell struct {
 	exited  bool
 }
 
-var shellOptions = options{switches: "-c -e -u -x", leading: true}
+var shellOptions = options{switches: "-c -e -u -x", stopsAtOperand: true}
 
 // portCheck matches the command by which testcontainers looks from within a container whether its port is open.
 var portCheck = regexp.MustCompile(`(?s)cat /proc/net/tcp.*/dev/tcp/localhost/(\d+)`)

@@ -19,23 +19,23 @@ var ErrNoStart = errors.New("does not start")
 // a run writes.
 const SetupSkew = -time.Hour
 
-// Alone is a server that runs outside of a cluster. Its time passes while the host waits for it.
-type Alone struct {
+// Standalone is a server that runs outside of a cluster. Its time passes while the host waits for it.
+type Standalone struct {
 	machine *Machine     // runs the server's processes under simulation
 	conns   []*localConn // The ID of each is its index plus 1.
 
 	hasResponded, awaited bool // whether the server has sent any data; whether Wait was called
 }
 
-// RunAlone starts the server, lets a function use it, and shuts it down.
-func (p *Program) RunAlone(ctx context.Context, f *Folder, args []string, seed uint64, use func(*Alone) error) error {
+// RunStandalone starts the server, lets a function use it, and shuts it down.
+func (p *Program) RunStandalone(ctx context.Context, f *Folder, args []string, seed uint64, use func(*Standalone) error) error {
 	log, err := os.CreateTemp(f.path, "log")
 	if err != nil {
 		return err
 	}
 	defer os.Remove(log.Name())
 	defer log.Close()
-	server := &Alone{}
+	server := &Standalone{}
 	server.machine, err = Start(ctx, Config{
 		Program: p, Args: args, Folder: f, Output: log, Seed: seed, Now: shm.Epoch, Skew: int64(SetupSkew),
 		Send: server.receive,
@@ -59,7 +59,7 @@ func (p *Program) RunAlone(ctx context.Context, f *Folder, args []string, seed u
 }
 
 // Dial connects to the server from 127.0.0.1, as soon as it listens.
-func (a *Alone) Dial() (io.ReadWriteCloser, error) {
+func (a *Standalone) Dial() (io.ReadWriteCloser, error) {
 	const loopback, port = 127<<24 | 1, 50000
 	conn := &localConn{machine: a.machine, id: uint64(len(a.conns) + 1)}
 	a.conns = append(a.conns, conn)
@@ -71,13 +71,13 @@ func (a *Alone) Dial() (io.ReadWriteCloser, error) {
 	return conn, nil
 }
 
-// Wait lets the server run until it exits. If its exit code is 0, RunAlone succeeds.
-func (a *Alone) Wait() error {
+// Wait lets the server run until it exits. If its exit code is 0, RunStandalone succeeds.
+func (a *Standalone) Wait() error {
 	a.awaited = true
 	return a.machine.runUntil(a.machine.Ended)
 }
 
-func (a *Alone) receive(e Event) {
+func (a *Standalone) receive(e Event) {
 	c := a.conns[e.Conn-1]
 	c.received.Write(e.Data)
 	a.hasResponded = a.hasResponded || len(e.Data) > 0

@@ -57,9 +57,9 @@ func Cached(from *Snapshot, key []string, change func(*Folder) error) (*Snapshot
 	})
 }
 
-// Derived returns the snapshot for a key. The snapshot lasts as long as this process. On the first call with the key,
-// create is called to make the snapshot with Machine.Save.
-func Derived(key string, create func(path string) error) (*Snapshot, error) {
+// CachedSnapshot returns the snapshot for a key. The snapshot lasts as long as this process. On the first call with the
+// key, create is called to make the snapshot with Machine.Save.
+func CachedSnapshot(key string, create func(path string) error) (*Snapshot, error) {
 	return snapshots.Get("derived "+key, func() (*Snapshot, error) {
 		root, err := workspace()
 		if err != nil {

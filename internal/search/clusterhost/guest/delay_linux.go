@@ -4,7 +4,7 @@ package guest
 func (c CallClass) String() string {
 	return [...]string{
 		NoCalls: "nothing", reads: "it reads", writes: "it writes or connects",
-		fileOperations: "it opens, closes or looks for a file", locks: "it takes or releases a lock",
+		fileOperations: "it opens, closes or looks for a file", lockOperations: "it takes or releases a lock",
 	}[c]
 }
 
@@ -12,13 +12,13 @@ func (c CallClass) String() string {
 // delayed. Each question costs a switch to the host.
 const maxDelayedCalls = 2000
 
-// respond sets the deadline of the task that has just run, if the task has asked whether its system call or commit is
-// delayed. It reports whether the delay is 0, in which case the task continues before any other task.
-func (m *Machine) respond() bool {
+// answerDelayQuery sets the deadline of the task that has just run, if the task has asked whether its system call or
+// commit is delayed. It reports whether the delay is 0, in which case the task continues before any other task.
+func (m *Machine) answerDelayQuery() bool {
 	// world is the memory that the guest shares with the host. t.commitsFor is 1 plus the slot of the connection whose
 	// commit waits for the host, or 0.
 	t := &m.world.tasks[m.world.running]
-	if m.err != nil || t.state == free || t.commitsFor == 0 && !t.delayedCall {
+	if m.err != nil || t.state == taskUnused || t.commitsFor == 0 && !t.delayedCall {
 		return false
 	}
 	var delay int64

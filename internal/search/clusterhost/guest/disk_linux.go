@@ -158,9 +158,9 @@ func prefixOf(binary string) string {
 // watches.
 func (m *Machine) wakeAll() {
 	for i, t := range m.tasks() {
-		if t.state == waiting && t.object == awaitsDescriptors {
+		if t.state == waiting && t.waitsFor == awaitsDescriptors {
 			m.world.tasks[i].state = ready // world is the memory that is shared with the guest
 		}
 	}
-	m.settle()
+	m.runUntilIdle()
 }

@@ -54,7 +54,7 @@ func NewFolder(s *Snapshot) (*Folder, error) {
 		}
 		// Servers keep this path in memory. A fixed length keeps their memory layout the same in each run.
 		f = &Folder{path: filepath.Join(root, fmt.Sprintf("%08x", folderCount.Add(1))), reusable: s != nil}
-		if err := errors.Join(os.Mkdir(f.path, 0o700), handOver(f.path)); err != nil {
+		if err := errors.Join(os.Mkdir(f.path, 0o700), chownToGuestUser(f.path)); err != nil {
 			return nil, err
 		}
 	}
@@ -162,7 +162,7 @@ func (f *Folder) AppendFile(name, text string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return errors.Join(os.WriteFile(path, append(content, text...), 0o600), handOver(path))
+	return errors.Join(os.WriteFile(path, append(content, text...), 0o600), chownToGuestUser(path))
 }
 
 // Remove removes what matches a pattern in the working folder, before the server first starts.

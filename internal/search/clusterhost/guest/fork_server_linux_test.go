@@ -16,7 +16,7 @@ import (
 // random numbers and the order in which its processes run.
 func askPostgres(t *testing.T, program *Program, name string, cpu *int) (string, *Machine) {
 	_, snapshot := Postgres(t, "")
-	server := &Alone{}
+	server := &Standalone{}
 	server.machine = start(t, Config{
 		Program: program, Args: []string{"-c", "cluster_name=" + name}, Now: shm.Epoch, Seed: 7, Send: server.receive,
 		CPU: cpu,
@@ -74,7 +74,7 @@ func TestAllProcessesOfAGuestRunOnItsCPU(t *testing.T) {
 	want.Set(cpu)
 	_, m := askPostgres(t, program, "a", &cpu)
 	for _, task := range m.tasks() {
-		if task.state != free {
+		if task.state != taskUnused {
 			require.NoError(t, unix.SchedGetaffinity(int(task.pid), &allowed))
 			require.Equal(t, want, allowed)
 		}

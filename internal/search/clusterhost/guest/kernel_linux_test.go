@@ -108,5 +108,5 @@ func TestAGuestWithoutPeersCannotReachOtherNodes(t *testing.T) {
 		Send: func(e Event) { t.Errorf("it has sent %+v", e) },
 	}, nil)
 	require.NoError(t, m.runUntil(m.Ended))
-	require.Equal(t, []string{"look-up of db", "tcp 10.1.2.3:80"}, m.Refusals())
+	require.Equal(t, []string{"look-up of db", "tcp 10.1.2.3:80"}, m.RefusedAddresses())
 }

@@ -50,9 +50,9 @@ func startAtFixedAddresses(command *exec.Cmd) (fixed bool, err error) {
 	return true, err
 }
 
-// checkMachine fails the guest if the library that is preloaded into it has found that the real machine lacks a
+// checkCapabilities fails the guest if the library that is preloaded into it has found that the real machine lacks a
 // required feature.
-func (m *Machine) checkMachine() {
+func (m *Machine) checkCapabilities() {
 	for _, l := range lacks {
 		if l.fatal && m.world.lacks&l.lack != 0 {
 			m.err = cmp.Or(m.err, errors.New(l.text))

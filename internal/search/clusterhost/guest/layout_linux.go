@@ -49,7 +49,7 @@ type task struct {
 	commitsFor           uint32 // 1 + the slot of the connection whose commit waits for the host, or 0
 	deadline             int64  // when the task's wait ends
 	alarm, alarmInterval int64
-	object               uint64 // what the task waits for: the address of a futex, or an awaits constant
+	waitsFor             uint64 // what the task waits for: the address of a futex, or an awaits constant
 	futexBits            uint32 // 0 if the task waits for no futex, or was woken
 	tid                  int32  // the real ID of its thread
 	group                int32  // the process group, as the guest sees it
@@ -60,7 +60,7 @@ type task struct {
 type taskState uint32
 
 const (
-	free taskState = iota
+	taskUnused taskState = iota
 	ready
 	waiting
 )
@@ -88,7 +88,7 @@ const (
 	reads
 	writes
 	fileOperations
-	locks
+	lockOperations
 	// CallClasses is the number of classes, including NoCalls.
 	CallClasses
 )
@@ -155,18 +155,18 @@ type socket struct {
 	isLocal                        bool // the peer is a socket of this guest
 	reportsCommit                  bool // the host wants to know when this connection's next commit begins
 
-	pendingError int32         // the error that the next call on the socket returns
-	holder       int32         // the ID of a task whose blocked call keeps the socket open
-	listener     uint32        // the serial of the listener in whose accept queue the socket waits
-	queued       uint32        // the length of a listener's accept queue
-	begin, end   uint32        // the range of the unread bytes in the inbox
-	taken        uint32        // bytes that the program has read, not yet confirmed to the peer
-	inFlight     uint32        // bytes that the program has sent, not yet confirmed by the peer
-	edges        [edges]uint32 // the number of changes of each kind; see edge
-	own, peer    endpoint
-	options      socketOptions
-	patience     [2]int64              // SO_RCVTIMEO and SO_SNDTIMEO in ns; 0: none
-	waiters      [maxTasks / 64]uint64 // a bit for each task that the next change wakes
+	pendingError   int32         // the error that the next call on the socket returns
+	holder         int32         // the ID of a task whose blocked call keeps the socket open
+	listener       uint32        // the serial of the listener in whose accept queue the socket waits
+	queued         uint32        // the length of a listener's accept queue
+	begin, end     uint32        // the range of the unread bytes in the inbox
+	taken          uint32        // bytes that the program has read, not yet confirmed to the peer
+	inFlight       uint32        // bytes that the program has sent, not yet confirmed by the peer
+	edges          [edges]uint32 // the number of changes of each kind; see edge
+	localEnd, peer endpoint
+	options        socketOptions
+	ioTimeouts     [2]int64              // SO_RCVTIMEO and SO_SNDTIMEO in ns; 0: none
+	waiters        [maxTasks / 64]uint64 // a bit for each task that the next change wakes
 }
 
 type protocol uint8

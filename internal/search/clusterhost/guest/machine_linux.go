@@ -68,7 +68,7 @@ type Machine struct {
 	world   *world // the memory that the host shares with the guest's processes
 	files   openFiles
 
-	turns        int           // a pipe to which a task writes a byte when its turn ends
+	turnEndPipe  int           // a pipe to which a task writes a byte when its turn ends
 	lifeline     int           // a pipe whose closing kills the guest
 	pidfds       map[int32]int // by process
 	network      *stack
@@ -88,7 +88,7 @@ const (
 
 // Start starts a guest, and lets it run until it waits. Call Stop when it is no longer needed.
 func Start(ctx context.Context, config Config) (*Machine, error) {
-	m := &Machine{config: config, ctx: ctx, pidfds: map[int32]int{}, now: config.Now, turns: -1, lifeline: -1}
+	m := &Machine{config: config, ctx: ctx, pidfds: map[int32]int{}, now: config.Now, turnEndPipe: -1, lifeline: -1}
 	m.command = config.Program.command(config.Folder.Data(), config.Args)
 	for _, variable := range config.Env {
 		if strings.HasPrefix(variable, "LD_") {
@@ -123,12 +123,12 @@ func Start(ctx context.Context, config Config) (*Machine, error) {
 		m.release()
 		return nil, fmt.Errorf("start %s: %w", config.Program.Binary, err)
 	}
-	m.await(0, int32(m.command.Process.Pid))
-	m.checkMachine()
-	if m.respond() {
+	m.awaitTurnEnd(0, int32(m.command.Process.Pid))
+	m.checkCapabilities()
+	if m.answerDelayQuery() {
 		m.giveTurn(int(m.world.running))
 	}
-	m.settle()
+	m.runUntilIdle()
 	m.world.delayedCalls, m.world.keptFile[0] = config.Delayed, 0
 	return m, nil
 }
@@ -161,7 +161,7 @@ func (m *Machine) share() error {
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
 		return os.NewSyscallError("pipe2", err)
 	}
-	m.turns = pipe[0]
+	m.turnEndPipe = pipe[0]
 	inherit(pipe[1])
 	if err := unix.Pipe2(pipe[:], unix.O_CLOEXEC); err != nil {
 		return os.NewSyscallError("pipe2", err)
@@ -198,7 +198,7 @@ func (m *Machine) share() error {
 func (m *Machine) Err() error { return m.err }
 
 // Ended reports whether the first process has exited, or there is an error.
-func (m *Machine) Ended() bool { return m.err != nil || m.world.tasks[0].state == free }
+func (m *Machine) Ended() bool { return m.err != nil || m.world.tasks[0].state == taskUnused }
 
 // Trace returns a hash of which task has waited when.
 func (m *Machine) Trace() uint64 { return m.world.trace }
@@ -212,7 +212,7 @@ func (m *Machine) Now() int64 { return m.now }
 func (m *Machine) Next() int64 {
 	next := int64(Never)
 	for _, t := range m.tasks() {
-		if t.state != free {
+		if t.state != taskUnused {
 			next = min(next, t.deadline, t.alarm)
 		}
 	}
@@ -234,7 +234,7 @@ func (m *Machine) RunTimers(before int64) {
 				m.world.tasks[i].state = ready
 			}
 		}
-		m.settle()
+		m.runUntilIdle()
 	}
 }
 
@@ -254,7 +254,7 @@ func (m *Machine) Signal(signal syscall.Signal) {
 	first := &m.world.tasks[0]
 	first.signaled, first.signaledByHost, first.state = true, true, ready
 	_ = m.command.Process.Signal(signal) // An invalid signal has no effect.
-	m.settle()
+	m.runUntilIdle()
 }
 
 // Leader returns the real ID of the first process, whose process group contains all other processes of the guest.
@@ -282,7 +282,7 @@ func (m *Machine) release() {
 	if m.network != nil {
 		m.network.close()
 	}
-	_ = unix.Close(m.turns)
+	_ = unix.Close(m.turnEndPipe)
 	_ = unix.Close(m.lifeline)
 	if m.shared != nil {
 		m.shared.Close()

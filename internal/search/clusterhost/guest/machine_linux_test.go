@@ -90,7 +90,7 @@ func TestAServerWithThreadsHasTheTimeAndTheSeedOfTheRun(t *testing.T) {
 		}
 		m.RunTimers(2000e9)
 		require.NoError(t, m.Err())
-		require.Empty(t, m.Refusals())
+		require.Empty(t, m.RefusedAddresses())
 		require.EqualValues(t, Never, m.Next()) // no timer is pending
 		return sent.String()
 	}
@@ -105,7 +105,7 @@ func TestAServerWithThreadsHasTheTimeAndTheSeedOfTheRun(t *testing.T) {
 var Postgres func(t *testing.T, migration string) (*Program, *Snapshot)
 
 // logIn opens a session on a server that runs outside of a cluster.
-func logIn(t *testing.T, server *Alone) *postgres.Session {
+func logIn(t *testing.T, server *Standalone) *postgres.Session {
 	conn, err := server.Dial()
 	require.NoError(t, err)
 	session, err := postgres.Connect(conn, "app")
@@ -116,7 +116,7 @@ func logIn(t *testing.T, server *Alone) *postgres.Session {
 // queryOn starts PostgreSQL after a migration, runs sql, and returns the first value of its result.
 func queryOn(t *testing.T, migration, sql string) string {
 	program, snapshot := Postgres(t, migration)
-	server := &Alone{}
+	server := &Standalone{}
 	server.machine = start(t, Config{Program: program, Now: shm.Epoch, Send: server.receive}, snapshot)
 	results, err := logIn(t, server).Query(sql)
 	require.NoError(t, err)
@@ -138,13 +138,13 @@ func TestOnlyTheFirstStartKeepsTheRelationCache(t *testing.T) {
 		found, _ := filepath.Glob(filepath.Join(folder.Data(), "base", "*", "pg_internal.init"))
 		return found
 	}
-	require.NoError(t, program.RunAlone(t.Context(), folder, nil, 1, func(server *Alone) error {
+	require.NoError(t, program.RunStandalone(t.Context(), folder, nil, 1, func(server *Standalone) error {
 		require.Len(t, caches(), 2, "the databases postgres and app have one cache each")
 		_, err := logIn(t, server).Query("REINDEX TABLE pg_class")
 		require.Len(t, caches(), 1, "a change of the catalog removes its cache")
 		return err
 	}))
-	require.NoError(t, program.RunAlone(t.Context(), folder, nil, 1, func(*Alone) error {
+	require.NoError(t, program.RunStandalone(t.Context(), folder, nil, 1, func(*Standalone) error {
 		require.Empty(t, caches())
 		return nil
 	}))
@@ -165,7 +165,7 @@ func TestADelayedCommitIsNotVisibleUntilItEnds(t *testing.T) {
 	needServers(t)
 	program, snapshot := Postgres(t, "CREATE TABLE t (v int)")
 	const writer = 2 // The reader has the first connection.
-	reader := &Alone{}
+	reader := &Standalone{}
 	m := start(t, Config{
 		Program: program, Now: shm.Epoch,
 		Commit: func(conn uint64, _ int64) time.Duration { return time.Second },
@@ -264,7 +264,7 @@ func TestAnInitializerThatDiesSilentlyHasFailed(t *testing.T) {
 	for script, want := range map[string]error{"exit 0": nil, "exit 2": ErrNoStart} {
 		folder, err := NewFolder(nil)
 		require.NoError(t, err)
-		require.ErrorIs(t, shell.RunAlone(t.Context(), folder, []string{"-c", script}, 0, (*Alone).Wait), want)
+		require.ErrorIs(t, shell.RunStandalone(t.Context(), folder, []string{"-c", script}, 0, (*Standalone).Wait), want)
 		require.NoError(t, folder.Release())
 	}
 }

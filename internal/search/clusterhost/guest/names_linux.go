@@ -15,8 +15,8 @@ import (
 // bound that port itself. trap/names.c leads resolvers to it.
 
 const (
-	namePort = 53
-	nameTTL  = 600 // s, as in Docker
+	dnsPort = 53
+	nameTTL = 600 // s, as in Docker
 )
 
 // resolution is the result of a DNS query. The zero value is an immediate, successful response without records.

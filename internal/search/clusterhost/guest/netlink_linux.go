@@ -64,11 +64,11 @@ func (s *stack) describeInterfaces(k *socket, request []byte) unix.Errno {
 	if _, err := binary.Decode(request, binary.NativeEndian, &head); err != nil || len(request) == unix.SizeofNlMsghdr {
 		return unix.EINVAL
 	}
-	k.own.Port = k.serial
+	k.localEnd.Port = k.serial
 	var response []byte
 	add := func(kind, flags uint16, body []byte) {
 		size := uint32(unix.SizeofNlMsghdr + len(body))
-		about := unix.NlMsghdr{Len: size, Type: kind, Flags: flags, Seq: head.Seq, Pid: k.own.Port}
+		about := unix.NlMsghdr{Len: size, Type: kind, Flags: flags, Seq: head.Seq, Pid: k.localEnd.Port}
 		response = append(append(response, encode(about)...), body...)
 	}
 	if head.Flags&unix.NLM_F_DUMP == 0 || head.Type != unix.RTM_GETLINK && head.Type != unix.RTM_GETADDR {

@@ -25,9 +25,9 @@ type Event struct {
 	ReportsCommit bool
 }
 
-// confirmedAt is how many bytes a program reads before they are acknowledged to its peer, which may then send more. A
-// node that runs a Go program has the same flow control.
-const confirmedAt = 16 << 10
+// confirmThreshold is how many bytes a program reads before they are acknowledged to its peer, which may then send
+// more. A node that runs a Go program has the same flow control.
+const confirmThreshold = 16 << 10
 
 // linuxTimeouts are the defaults of tcp(7).
 var linuxTimeouts = shm.Timeouts{Idle: 7200, Interval: 75, Count: 9}
@@ -39,7 +39,7 @@ func (m *Machine) Dial(id uint64, port, peerAddress, peerPort uint32) bool {
 }
 
 // Accept lets the guest take the connections that were dialed.
-func (m *Machine) Accept() { m.settle() }
+func (m *Machine) Accept() { m.runUntilIdle() }
 
 // Receive delivers an event from another node, and lets the guest run until it waits. It reports whether the guest has
 // a socket for the event.
@@ -47,16 +47,17 @@ func (m *Machine) Receive(e Event) bool {
 	if !m.network.receive(e) {
 		return false
 	}
-	m.settle()
+	m.runUntilIdle()
 	return true
 }
 
-// Refusals returns the addresses outside the cluster that the guest has tried to reach, such as "tcp 192.0.2.1:80".
-func (m *Machine) Refusals() []string { return m.network.refused }
+// RefusedAddresses returns the addresses outside the cluster that the guest has tried to reach, such as "tcp
+// 192.0.2.1:80".
+func (m *Machine) RefusedAddresses() []string { return m.network.refused }
 
-// Sought returns the first ports on the guest's own addresses to which it has tried to connect while nothing listened
-// there.
-func (m *Machine) Sought() []int { return m.network.sought }
+// RefusedPorts returns the first ports on the guest's own addresses to which it has tried to connect while nothing
+// listened there.
+func (m *Machine) RefusedPorts() []int { return m.network.refusedPorts }
 
 // startNetwork is called when the shared memory exists, and the guest does not run yet.
 func (m *Machine) startNetwork() error {

@@ -53,7 +53,7 @@ func (s *stack) remoteOf(to endpoint) (address, port uint32, ok bool) {
 
 // covers reports whether the socket is bound to the address, or to a wildcard address that includes it.
 func (k *socket) covers(address netip.Addr) bool {
-	switch own := k.own.addr(); {
+	switch own := k.localEnd.addr(); {
 	case !own.IsUnspecified():
 		return own == address
 	case own.Is4():
@@ -70,18 +70,18 @@ func (k *socket) blocks(address netip.Addr) bool {
 
 // sharesPort reports whether other is a second socket of k's protocol that holds port.
 func (k *socket) sharesPort(other *socket, port uint32) bool {
-	return other != k && other.protocol == k.protocol && other.own.Port == port && other.holdsPort()
+	return other != k && other.protocol == k.protocol && other.localEnd.Port == port && other.holdsPort()
 }
 
-func (k *socket) holdsPort() bool { return k.own.Port != 0 && !k.releasedPort }
+func (k *socket) holdsPort() bool { return k.localEnd.Port != 0 && !k.releasedPort }
 
 // collides reports whether the address of a socket is taken.
 func (s *stack) collides(k *socket) bool {
 	for _, other := range s.sockets {
 		switch a, b := &k.options, &other.options; {
-		case !k.sharesPort(other, k.own.Port), a[reusesPort] != 0 && b[reusesPort] != 0:
+		case !k.sharesPort(other, k.localEnd.Port), a[reusesPort] != 0 && b[reusesPort] != 0:
 		case a[reusesAddress] != 0 && b[reusesAddress] != 0 && other.state != listening:
-		case k.blocks(other.own.addr()), other.blocks(k.own.addr()):
+		case k.blocks(other.localEnd.addr()), other.blocks(k.localEnd.addr()):
 			return true
 		}
 	}
@@ -91,14 +91,14 @@ func (s *stack) collides(k *socket) bool {
 // ensurePort assigns a free port to a socket that has no port.
 func (s *stack) ensurePort(k *socket) {
 	if k.releasedPort {
-		k.own.Port, k.releasedPort = 0, false
+		k.localEnd.Port, k.releasedPort = 0, false
 	}
-	for k.own.Port == 0 { // The loop ends, because there are more ports than sockets.
-		k.own.Port = firstEphemeral + s.ports%ephemeralPorts
-		s.ports++
+	for k.localEnd.Port == 0 { // The loop ends, because there are more ports than sockets.
+		k.localEnd.Port = firstEphemeral + s.portsTried%ephemeralPorts
+		s.portsTried++
 		for _, other := range s.sockets {
-			if k.sharesPort(other, k.own.Port) {
-				k.own.Port = 0
+			if k.sharesPort(other, k.localEnd.Port) {
+				k.localEnd.Port = 0
 				break
 			}
 		}
@@ -115,13 +115,13 @@ func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 	case k.holdsPort() || k.state != unconnected && k.state != ended:
 		return unix.EINVAL
 	}
-	before, wasOnlyIPv6 := k.own, k.options[onlyIPv6]
-	k.own = to
+	before, wasOnlyIPv6 := k.localEnd, k.options[onlyIPv6]
+	k.localEnd = to
 	if address.Is6() && !address.IsUnspecified() {
 		k.options[onlyIPv6] = 1
 	}
 	if to.Port != 0 && s.collides(k) {
-		k.own, k.options[onlyIPv6] = before, wasOnlyIPv6
+		k.localEnd, k.options[onlyIPv6] = before, wasOnlyIPv6
 		return unix.EADDRINUSE
 	}
 	k.releasedPort = false
@@ -135,20 +135,20 @@ func (k *socket) unbind() {
 	switch {
 	case k.boundAddress:
 	case k.isIPv6:
-		k.own.Address = netip.IPv6Unspecified().As16()
+		k.localEnd.Address = netip.IPv6Unspecified().As16()
 	default:
-		k.own.Address = netip.IPv4Unspecified().As16()
+		k.localEnd.Address = netip.IPv4Unspecified().As16()
 	}
 	k.releasedPort = !k.boundPort
 	if k.releasedPort && k.protocol != tcp {
-		k.own.Port = 0
+		k.localEnd.Port = 0
 	}
 }
 
 // route returns the source and destination of a packet that k, which must have a port, sends to wanted. It refuses
 // destinations outside the cluster.
 func (s *stack) route(k *socket, wanted endpoint) (from, to endpoint, err unix.Errno) {
-	source, target := k.own.addr(), wanted.addr()
+	source, target := k.localEnd.addr(), wanted.addr()
 	switch {
 	case !target.IsUnspecified():
 	case target.Is4() && source.Is4() && !source.IsUnspecified():
@@ -176,19 +176,19 @@ func (s *stack) route(k *socket, wanted endpoint) (from, to endpoint, err unix.E
 	default:
 		source = s.address
 	}
-	return endpointOf(source, k.own.Port), endpointOf(target, wanted.Port), 0
+	return endpointOf(source, k.localEnd.Port), endpointOf(target, wanted.Port), 0
 }
 
 // rank says how well a socket fits what is sent from one address to another: 0 if it does not receive it.
 func (k *socket) rank(p protocol, from, to endpoint) int {
 	switch {
-	case k.protocol != p, k.own.Port != to.Port, k.own.Port == 0, !k.covers(to.addr()):
+	case k.protocol != p, k.localEnd.Port != to.Port, k.localEnd.Port == 0, !k.covers(to.addr()):
 		return 0
 	case p == tcp && k.state != listening, k.state == connected && k.peer != from:
 		return 0
 	case k.state == connected:
 		return 4
-	case !k.own.addr().IsUnspecified():
+	case !k.localEnd.addr().IsUnspecified():
 		return 3
 	case !k.isIPv6:
 		return 2

@@ -165,7 +165,7 @@ func TestTheSeedOrdersThreadsAndADelayLosesAnUpdate(t *testing.T) {
 	require.Equal(t, map[string]bool{"ab 20": true, "ba 20": true}, seen)
 
 	delay := func(int32, int64) time.Duration { return time.Millisecond }
-	printed, _ := runToEnd(t, path, Config{Delayed: locks, Delay: delay})
+	printed, _ := runToEnd(t, path, Config{Delayed: lockOperations, Delay: delay})
 	require.Equal(t, "ab 10", printed)
 }
 

@@ -213,7 +213,7 @@ func normalize(path string, mode fs.FileMode, modified time.Time) (fs.FileInfo, 
 	if info.Mode() != mode {
 		err = os.Chmod(path, mode)
 	}
-	if err := errors.Join(err, os.Chtimes(path, modified, modified), handOver(path)); err != nil {
+	if err := errors.Join(err, os.Chtimes(path, modified, modified), chownToGuestUser(path)); err != nil {
 		return nil, err
 	}
 	return os.Lstat(path)

@@ -28,15 +28,15 @@ type stack struct {
 	monitor int
 	open    []unix.EpollEvent // a buffer for that list
 
-	conns    map[uint64]*conn
-	bySocket map[*socket]*conn
-	local    []Event  // the events that are on their way over loopback
-	dials    uint64   // how many connections the guest has requested
-	ports    uint32   // how many ephemeral ports were tried
-	refused  []string // what the guest has tried to reach outside the cluster
-	sought   []int    // ports of the guest itself to which it has tried to connect while nothing listened
-	// hidden has the ports at which another node was refused, because the guest listens on loopback only.
-	hidden map[uint32]bool
+	conns        map[uint64]*conn
+	bySocket     map[*socket]*conn
+	local        []Event  // the events that are on their way over loopback
+	dials        uint64   // how many connections the guest has requested
+	portsTried   uint32   // how many ephemeral ports were tried
+	refused      []string // what the guest has tried to reach outside the cluster
+	refusedPorts []int    // ports of the guest itself to which it has tried to connect while nothing listened
+	// loopbackOnlyPorts has the ports at which another node was refused, because the guest listens on loopback only.
+	loopbackOnlyPorts map[uint32]bool
 }
 
 // newStack also returns the descriptor that the guest inherits as NETWORK_FD.
@@ -52,21 +52,21 @@ func newStack(m *Machine) (*stack, *os.File, error) {
 	m.world.network.instance = rand.Uint64() // The guest never sees this number, so runs still repeat.
 	return &stack{
 		m: m, shared: &m.world.network, address: addrOf(m.config.Address), monitor: monitor,
-		conns: map[uint64]*conn{}, bySocket: map[*socket]*conn{}, hidden: map[uint32]bool{},
+		conns: map[uint64]*conn{}, bySocket: map[*socket]*conn{}, loopbackOnlyPorts: map[uint32]bool{},
 	}, os.NewFile(uintptr(inherited), "network"), nil
 }
 
 func (s *stack) close() { _ = unix.Close(s.monitor) }
 
 func (s *stack) warnings() (all []string) {
-	for _, port := range slices.Sorted(maps.Keys(s.hidden)) {
+	for _, port := range slices.Sorted(maps.Keys(s.loopbackOnlyPorts)) {
 		all = append(all, fmt.Sprintf("%s listens on port %d of localhost, which other nodes cannot reach: "+
 			"let it listen on 0.0.0.0", s.m.config.Program.Name, port))
 	}
 	return all
 }
 
-// maxRefused bounds stack.refused and stack.sought.
+// maxRefused bounds stack.refused and stack.refusedPorts.
 const maxRefused = 16
 
 // refuse notes something that the guest has wanted from outside the cluster.
@@ -125,7 +125,7 @@ func (s *stack) notify(k *socket, e edge) {
 
 func (s *stack) wake(index int) {
 	t := &s.m.world.tasks[index]
-	if t.state == waiting && (t.object == awaitsSockets || t.object == awaitsDescriptors) {
+	if t.state == waiting && (t.waitsFor == awaitsSockets || t.waitsFor == awaitsDescriptors) {
 		t.state = ready
 	}
 }
@@ -246,7 +246,7 @@ func (s *stack) closeUnused() {
 // isHeld reports whether a task's blocked call keeps the socket open, although its descriptors may be closed.
 func (s *stack) isHeld(k *socket) bool {
 	return k.holder != 0 && slices.ContainsFunc(s.m.tasks(), func(t task) bool {
-		return t.id == k.holder && t.state != free
+		return t.id == k.holder && t.state != taskUnused
 	})
 }
 

@@ -100,11 +100,11 @@ func (s *stack) dial(id uint64, port, peerAddress, peerPort uint32) bool {
 		return true
 	}
 	for _, k := range s.sockets {
-		if k.state == listening && k.own.Port == port && k.own.addr().IsLoopback() {
+		if k.state == listening && k.localEnd.Port == port && k.localEnd.addr().IsLoopback() {
 			if peerPort&shm.ReachesLoopback != 0 { // this flag asks to connect even to a listener on loopback
-				return s.enqueue(id, endpointOf(k.own.addr(), from.Port), k.own, otherNode)
+				return s.enqueue(id, endpointOf(k.localEnd.addr(), from.Port), k.localEnd, otherNode)
 			}
-			s.hidden[port] = true
+			s.loopbackOnlyPorts[port] = true
 		}
 	}
 	return false
@@ -119,7 +119,7 @@ func (s *stack) enqueue(id uint64, from, to endpoint, peer peerKind) bool {
 	}
 	k := s.add(socket{
 		protocol: tcp, state: connected, isIPv6: listener.isIPv6, isIncoming: true, listener: listener.serial,
-		own: to, peer: from, options: listener.options, patience: listener.patience,
+		localEnd: to, peer: from, options: listener.options, ioTimeouts: listener.ioTimeouts,
 	})
 	if k == nil {
 		return false
@@ -161,7 +161,7 @@ func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
 	if err != 0 {
 		return err
 	}
-	k.own, k.peer = from, to
+	k.localEnd, k.peer = from, to
 	s.ensurePort(k)
 	k.state, k.pendingError, k.readShut, k.writeShut = connecting, 0, false, false
 	s.dials++
@@ -169,16 +169,16 @@ func (s *stack) connect(k *socket, wanted endpoint) unix.Errno {
 		config := &s.m.config // The connection ID has the same format as on a Go node. Life counts the node's starts.
 		id := uint64(config.Address)<<32 | uint64(config.Life)<<20&0xfff00000 | s.dials&0xfffff
 		s.emit(s.addConn(id, k, otherNode), Event{
-			Kind: shm.FrameDial, Address: address, Port: port, From: k.own.Port,
+			Kind: shm.FrameDial, Address: address, Port: port, From: k.localEnd.Port,
 			Patience: k.options.dialTime(), // how long the guest waits for the reply
 		})
 		return 0
 	}
 	reply := Event{Kind: shm.FrameRefused, Conn: s.addConn(localIDs+2*s.dials, k, sameGuest).id}
-	if s.enqueue(reply.Conn^1, k.own, to, sameGuest) {
+	if s.enqueue(reply.Conn^1, k.localEnd, to, sameGuest) {
 		reply.Kind = shm.FrameAccepted
-	} else if len(s.sought) < maxRefused && !slices.Contains(s.sought, int(to.Port)) {
-		s.sought = append(s.sought, int(to.Port))
+	} else if len(s.refusedPorts) < maxRefused && !slices.Contains(s.refusedPorts, int(to.Port)) {
+		s.refusedPorts = append(s.refusedPorts, int(to.Port))
 	}
 	s.local = append(s.local, reply)
 	return 0
@@ -314,7 +314,7 @@ func (s *stack) flushConn(c *conn) {
 		}
 		s.emit(c, e)
 	}
-	if k.taken >= confirmedAt { // taken counts the bytes that the program has read since the last confirmation
+	if k.taken >= confirmThreshold { // taken counts the bytes that the program has read since the last confirmation
 		if c.peer != theHost {
 			s.emit(c, Event{Kind: shm.FrameTaken, Port: k.taken})
 		}

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// settle runs the guest's tasks (its threads and processes) until all of them wait, and the host has collected all that
-// they have sent. One task runs at a time, until it waits: that is its turn.
-func (m *Machine) settle() {
+// runUntilIdle runs the guest's tasks (its threads and processes) until all of them wait, and the host has collected
+// all that they have sent. One task runs at a time, until it waits: that is its turn.
+func (m *Machine) runUntilIdle() {
 	for turns := 0; !m.Ended(); {
 		for i := m.nextReady(); i >= 0 && !m.Ended(); i = m.nextReady() {
 			m.giveTurn(i)
@@ -60,14 +60,14 @@ func (m *Machine) nextReady() int {
 // giveTurn lets a task run until it waits, or its process has exited. It may hand the turn on to other threads.
 func (m *Machine) giveTurn(i int) {
 	const futexWake = 1
-	for continues := true; continues; continues = m.respond() {
+	for continues := true; continues; continues = m.answerDelayQuery() {
 		t := &m.world.tasks[i]
 		pid := t.pid
 		// Open the pidfd before the turn: a process whose parent ignores SIGCHLD vanishes as soon as it exits.
 		m.pidfd(pid)
 		m.world.running, t.state, t.turn = int32(i), ready, 1
 		_, _, _ = unix.RawSyscall(unix.SYS_FUTEX, uintptr(unsafe.Pointer(&t.turn)), futexWake, 1)
-		m.await(i, pid)
+		m.awaitTurnEnd(i, pid)
 		i = int(m.world.running)
 	}
 }
@@ -75,9 +75,9 @@ func (m *Machine) giveTurn(i int) {
 // maxTurn is for how long a task may compute in one turn, and for how long it may wait in real time.
 const maxTurn = 20 * time.Second
 
-// await waits until the turn of task i ends, its process exits, or the guest fails.
-func (m *Machine) await(i int, pid int32) {
-	events := []unix.PollFd{{Fd: int32(m.turns), Events: unix.POLLIN}, {Fd: int32(m.pidfd(pid)), Events: unix.POLLIN}}
+// awaitTurnEnd waits until the turn of task i ends, its process exits, or the guest fails.
+func (m *Machine) awaitTurnEnd(i int, pid int32) {
+	events := []unix.PollFd{{Fd: int32(m.turnEndPipe), Events: unix.POLLIN}, {Fd: int32(m.pidfd(pid)), Events: unix.POLLIN}}
 	var stall stall
 	for m.err == nil {
 		n, err := poll(events)
@@ -89,7 +89,7 @@ func (m *Machine) await(i int, pid int32) {
 			m.err = errors.Join(m.ctx.Err(), stall.check(m.config.Program.Name, cpuTime(pid)))
 		case events[0].Revents&unix.POLLIN != 0:
 			var signal byte
-			_, _, _ = unix.RawSyscall(unix.SYS_READ, uintptr(m.turns), uintptr(unsafe.Pointer(&signal)), 1)
+			_, _, _ = unix.RawSyscall(unix.SYS_READ, uintptr(m.turnEndPipe), uintptr(unsafe.Pointer(&signal)), 1)
 			return
 		case events[1].Revents != 0:
 			m.noteExit(i, pid)
@@ -164,23 +164,23 @@ func (m *Machine) noteExit(i int, pid int32) {
 	_ = unix.Close(m.pidfds[pid])
 	delete(m.pidfds, pid)
 	parent := m.world.tasks[i].parent
-	m.world.tasks[i].state = free
+	m.world.tasks[i].state = taskUnused
 	for j, t := range m.tasks() {
-		if t.pid == pid && t.state != free {
-			m.world.tasks[j].state = free
+		if t.pid == pid && t.state != taskUnused {
+			m.world.tasks[j].state = taskUnused
 			if !t.isThread {
 				parent = t.parent
 			}
 		}
 	}
 	for j, t := range m.tasks() {
-		if t.id == parent && t.state != free {
+		if t.id == parent && t.state != taskUnused {
 			m.world.tasks[j].state, m.world.tasks[j].endedChild = ready, pid
 			return
 		}
 	}
 	for j, t := range m.tasks() { // The process was an orphan, and other tasks may wait for its pipes to close.
-		if t.state == waiting && t.object == awaitsDescriptors {
+		if t.state == waiting && t.waitsFor == awaitsDescriptors {
 			m.world.tasks[j].state = ready
 		}
 	}

@@ -16,7 +16,7 @@ func (s *stack) associate(k *socket, wanted endpoint) unix.Errno {
 	s.ensurePort(k)
 	from, to, err := s.route(k, wanted)
 	if err == 0 {
-		k.state, k.own, k.peer = connected, from, to
+		k.state, k.localEnd, k.peer = connected, from, to
 	}
 	return err
 }
@@ -53,7 +53,7 @@ func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno
 	switch receiver := s.find(udp, from, to); {
 	case receiver != nil:
 		s.addDatagram(receiver, from, to, data)
-	case to.Port == namePort && to.addr().IsLoopback():
+	case to.Port == dnsPort && to.addr().IsLoopback():
 		s.serveQuery(k, from, to, data)
 	case learnsOfRefusal:
 		s.refuseDatagram(k)

@@ -44,8 +44,8 @@ var readingCapabilities = sync.OnceValue(func() []uintptr {
 	return []uintptr{unix.CAP_DAC_READ_SEARCH}
 })
 
-// handOver makes the user "nobody" the owner of a file, if guests run as that user.
-func handOver(path string) error {
+// chownToGuestUser makes the user "nobody" the owner of a file, if guests run as that user.
+func chownToGuestUser(path string) error {
 	if !isRoot() {
 		return nil
 	}

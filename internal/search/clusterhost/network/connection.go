@@ -104,8 +104,8 @@ func (nw *Network) Forget(id uint64, n *Endpoint) {
 	}
 }
 
-// follow updates the list of connections when a frame is sent.
-func (nw *Network) follow(from, to *Endpoint, f Frame) {
+// trackConnection updates the list of connections when a frame is sent.
+func (nw *Network) trackConnection(from, to *Endpoint, f Frame) {
 	conn := nw.conns[f.Conn]
 	switch {
 	case f.Kind == shm.FrameDial:
@@ -123,9 +123,9 @@ func (nw *Network) follow(from, to *Endpoint, f Frame) {
 	}
 }
 
-// delivered notes that a frame of a connection arrives. The sender hears the acknowledgement, unless the link back has
-// failed.
-func (nw *Network) delivered(to *Endpoint, f Frame) {
+// noteDelivered notes that a frame of a connection arrives. The sender hears the acknowledgement, unless the link back
+// has failed.
+func (nw *Network) noteDelivered(to *Endpoint, f Frame) {
 	if conn := nw.conns[f.Conn]; conn != nil && !to.Off {
 		own, peer := conn.ends(to)
 		own.heard = f.At

@@ -139,9 +139,9 @@ func (nw *Network) Send(from, to *Endpoint, f Frame) {
 	sent := f.At
 	f.At += int64(nw.latency(from, to))
 	if !f.IsDatagram() {
-		nw.follow(from, to, f)
+		nw.trackConnection(from, to, f)
 	}
-	stopped, losses := nw.cross(from, to, f)
+	stopped, losses := nw.applyPartitions(from, to, f)
 	switch {
 	case f.IsDatagram() && (stopped || to.Off):
 		nw.OnDrop(f, "it is cut off or down")
@@ -163,7 +163,7 @@ func (nw *Network) deliverInOrder(from, to *Endpoint, f Frame, sent int64) {
 	w := nw.wire(from, to)
 	f.At = max(f.At, w.latest)
 	w.latest = f.At
-	nw.delivered(to, f)
+	nw.noteDelivered(to, f)
 	nw.OnWay(from, to, f, sent)
 	nw.Arrive(to, f)
 }

@@ -52,8 +52,9 @@ func (p *Partition) losses() (n int) {
 	return n
 }
 
-// cross returns what the partitions do to a frame: whether a partition stops it, and how often it is lost on the way.
-func (nw *Network) cross(from, to *Endpoint, f Frame) (stopped bool, losses int) {
+// applyPartitions returns what the partitions do to a frame: whether a partition stops it, and how often it is lost on
+// the way.
+func (nw *Network) applyPartitions(from, to *Endpoint, f Frame) (stopped bool, losses int) {
 	for _, p := range nw.partitions {
 		switch {
 		case p.stops(from, to, f):
@@ -103,7 +104,7 @@ func (nw *Network) release(from, to *Endpoint) {
 		}
 		f.At = max(f.At, w.latest, nw.Clock.Now+int64(RetransmitDelay))
 		w.latest = f.At
-		nw.delivered(to, f)
+		nw.noteDelivered(to, f)
 		nw.Arrive(to, f)
 	}
 }

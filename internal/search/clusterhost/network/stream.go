@@ -69,7 +69,7 @@ func (nw *Network) sendOnStream(from, to *Endpoint, f Frame) {
 	}
 	if f.Kind == shm.FrameDial {
 		s.dial = new(f)
-		nw.follow(from, to, f)
+		nw.trackConnection(from, to, f)
 	}
 	s.send(f)
 	s.settle()
@@ -216,7 +216,7 @@ func (s *stream) Latency() time.Duration { return s.nw.latency(s.from, s.to) }
 func (s *stream) Carries() bool { return s.carries(Frame{}) }
 
 func (s *stream) carries(f Frame) bool {
-	stopped, losses := s.nw.cross(s.from, s.to, f)
+	stopped, losses := s.nw.applyPartitions(s.from, s.to, f)
 	return !stopped && losses == 0 && !s.blackHoled && !s.to.Off
 }
 
@@ -234,7 +234,7 @@ func (s *stream) Deliver(f Frame) {
 	case f.Kind == shm.FrameEnd && s.isOrphan():
 		delete(s.nw.conns, s.conn)
 	case f.Kind == shm.FrameEnd:
-		s.nw.follow(s.from, s.to, f)
+		s.nw.trackConnection(s.from, s.to, f)
 	}
 	sent := max(f.At, int64(s.Now()))
 	f.At = sent + int64(s.Latency())

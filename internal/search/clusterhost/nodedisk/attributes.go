@@ -21,19 +21,19 @@ type attributeChange struct {
 // setAttributes applies the record of an operation that sets the permissions and the time of a file, or changes an
 // extended attribute.
 func (i *inode) setAttributes(r record) {
-	before := attributeChange{r.Number, r.stack, i.mode, i.extended}
-	i.touched = r.Number
+	before := attributeChange{r.Number, r.stack, i.mode, i.xattrs}
+	i.changedInOp = r.Number
 	if r.Kind == shm.Set {
 		i.mode, i.modified = r.Mode, int64(r.Offset)
 		if i.mode == before.mode {
 			return
 		}
 	} else {
-		i.extended = map[string][]byte{} // Copy the map, because before shares it.
-		maps.Copy(i.extended, before.extended)
-		delete(i.extended, r.name)
+		i.xattrs = map[string][]byte{} // Copy the map, because before shares it.
+		maps.Copy(i.xattrs, before.extended)
+		delete(i.xattrs, r.name)
 		if r.Kind == shm.AttributeSet {
-			i.extended[r.name] = bytes.Clone(r.data)
+			i.xattrs[r.name] = bytes.Clone(r.data)
 		}
 	}
 	if len(i.attributeChanges) == maxChanges {
@@ -51,19 +51,19 @@ func (i *inode) changesAfter(number uint64) []attributeChange {
 	return i.attributeChanges[at:]
 }
 
-// leaveAttributes decides which permissions and extended attributes of a file survive a power cut. The latest changes
-// are lost first.
-func (c *crash) leaveAttributes(i *inode, name string) (mode uint64, extended map[string][]byte) {
+// survivingAttributes decides which permissions and extended attributes of a file survive a power cut. The latest
+// changes are lost first.
+func (c *crash) survivingAttributes(i *inode, name string) (mode uint64, extended map[string][]byte) {
 	changes := i.changesAfter(c.journaled) // changes up to the operation c.journaled are safely on the disk
 	lost := 0
 	switch {
 	case c.outcome == losesAll:
 		lost = len(changes)
 	case c.outcome == losesSome && len(changes) > 0:
-		lost = c.decide.choose("attributes of "+name, evenly(len(changes)+1)...)
+		lost = c.decide.choose("attributes of "+name, equalWeights(len(changes)+1)...)
 	}
 	if lost == 0 {
-		return i.mode, i.extended
+		return i.mode, i.xattrs
 	}
 	changes = changes[len(changes)-lost:]
 	for _, change := range changes {

@@ -19,9 +19,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// isolate runs the test again in a private mount namespace, where only its temporary folder can be changed. Inside the
-// namespace, it returns the binary of a program of testdata. Outside, it waits for that run and returns "".
-func isolate(t *testing.T, program string) (binary string) {
+// rerunIsolated runs the test again in a private mount namespace, where only its temporary folder can be changed.
+// Inside the namespace, it returns the binary of a program of testdata. Outside, it waits for that run and returns "".
+func rerunIsolated(t *testing.T, program string) (binary string) {
 	t.Helper()
 	if flag.NArg() > 0 {
 		private := &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY, Propagation: unix.MS_PRIVATE}
@@ -59,7 +59,7 @@ func stamps(t *testing.T, folder string) (all []string) {
 }
 
 func TestNothingOutsideTheDiskChanges(t *testing.T) {
-	binary := isolate(t, "calls")
+	binary := rerunIsolated(t, "calls")
 	if binary == "" {
 		return
 	}

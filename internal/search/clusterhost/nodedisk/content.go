@@ -79,20 +79,20 @@ func (c *content) invert(offset, n int64) []byte {
 // change is a change of a file's content that was not synced. The system writes whole pages: a page that reaches the
 // disk has everything that the file had there at some moment.
 type change struct {
-	number  uint64  // the number of the operation that made the change
-	resizes bool    // whether the change only sets the file's size, and has no pages
-	first   int64   // the number of the first page
-	offset  int64   // the offset at which the program has written, if known
-	pages   []*page // the content of the pages after the change
-	size    int64   // the size of the file after the change
-	stack   string  // the program's stack at the change, if known
+	number    uint64  // the number of the operation that made the change
+	resizes   bool    // whether the change only sets the file's size, and has no pages
+	firstPage int64   // the number of the first page
+	offset    int64   // the offset at which the program has written, if known
+	pages     []*page // the content of the pages after the change
+	size      int64   // the size of the file after the change
+	stack     string  // the program's stack at the change, if known
 }
 
 // begin returns the offset of the first byte that has changed, as far as it is known.
-func (c *change) begin() int64 { return max(c.offset, c.first*pageSize) }
+func (c *change) begin() int64 { return max(c.offset, c.firstPage*pageSize) }
 
 // end returns the offset after the pages, or the end of the file.
-func (c *change) end() int64 { return min(c.size, (c.first+int64(len(c.pages)))*pageSize) }
+func (c *change) end() int64 { return min(c.size, (c.firstPage+int64(len(c.pages)))*pageSize) }
 
 // grows reports whether the change extends a file of the given size.
 func (c *change) grows(size int64) bool {
@@ -101,7 +101,7 @@ func (c *change) grows(size int64) bool {
 
 // applyAll makes the whole change.
 func (c *change) applyAll(to *content) (allocates bool) {
-	return c.apply(to, c.first*pageSize, c.end())
+	return c.apply(to, c.firstPage*pageSize, c.end())
 }
 
 // apply makes the change between two offsets. It reports whether the change resizes the file or allocates pages, and so
@@ -116,7 +116,7 @@ func (c *change) apply(to *content, from, until int64) (allocates bool) {
 		to.size, allocates = until, true
 	}
 	for i, p := range c.pages {
-		number := c.first + int64(i)
+		number := c.firstPage + int64(i)
 		start, end := max(from-number*pageSize, 0), min(until-number*pageSize, pageSize)
 		if start >= end {
 			continue
@@ -136,10 +136,10 @@ func (c *change) apply(to *content, from, until int64) (allocates bool) {
 
 // without returns what is left of the change when its pages between two offsets are on the disk.
 func (c *change) without(from, until int64) []change {
-	first := min(max(from/pageSize-c.first, 0), int64(len(c.pages)))
-	last := min(max((until+pageSize-1)/pageSize-c.first, first), int64(len(c.pages)))
+	first := min(max(from/pageSize-c.firstPage, 0), int64(len(c.pages)))
+	last := min(max((until+pageSize-1)/pageSize-c.firstPage, first), int64(len(c.pages)))
 	before, after := *c, *c
-	before.pages, after.pages, after.first = c.pages[:first], c.pages[last:], c.first+last
+	before.pages, after.pages, after.firstPage = c.pages[:first], c.pages[last:], c.firstPage+last
 	var left []change
 	for _, part := range []change{before, after} {
 		if len(part.pages) > 0 {

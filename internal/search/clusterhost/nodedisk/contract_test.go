@@ -55,7 +55,7 @@ func crashNodeDisk(strict bool) func(require.TestingT, []diskCall, choice.Choose
 		for _, c := range calls {
 			p.call(c)
 		}
-		left, _ := p.state.crash(&chances{chooser, "a", map[string]*choice.Stream{}}, contractSector)
+		left, _ := p.state.crash(&lossChooser{chooser, "a", map[string]*choice.Stream{}}, contractSector)
 		return contentsOf(p.state.root), contentsOf(left)
 	}
 }
@@ -86,8 +86,8 @@ func (p *program) call(c diskCall) {
 func contentsOf(folder *inode) map[string]string {
 	contents := map[string]string{}
 	for name, file := range folder.names {
-		data := make([]byte, file.now.size)
-		for number, p := range file.now.pages {
+		data := make([]byte, file.current.size)
+		for number, p := range file.current.pages {
 			copy(data[number*pageSize:], p[:])
 		}
 		contents[name] = string(data)

@@ -34,8 +34,8 @@ func (l *Lost) add(what, stack string) {
 	l.Losses = append(l.Losses, Loss{what, stack})
 }
 
-// chances draws which data a power cut loses. Its streams of choices continue from one power cut to the next.
-type chances struct {
+// lossChooser draws which data a power cut loses. Its streams of choices continue from one power cut to the next.
+type lossChooser struct {
 	chooser choice.Chooser
 	prefix  string // begins the labels of the streams
 	streams map[string]*choice.Stream
@@ -43,7 +43,7 @@ type chances struct {
 
 // choose returns the index of one of several alternatives, which are as likely as their weights say. Alternative 0
 // always means that nothing is lost.
-func (c *chances) choose(what string, weights ...uint32) int {
+func (c *lossChooser) choose(what string, weights ...uint32) int {
 	label := c.prefix + what
 	if c.streams[label] == nil {
 		c.streams[label] = choice.NewStream(choice.Fault, label)
@@ -51,7 +51,7 @@ func (c *chances) choose(what string, weights ...uint32) int {
 	return c.streams[label].Ask(c.chooser, len(weights), weights)
 }
 
-func evenly(n int) []uint32 {
+func equalWeights(n int) []uint32 {
 	weights := make([]uint32, n)
 	for i := range weights {
 		weights[i] = 1
@@ -84,19 +84,19 @@ const (
 )
 
 // crash returns the disk after a loss of power: a new tree of files, all of which is synced. It does not change s.
-func (s *state) crash(decide *chances, sector int64) (*inode, Lost) {
+func (s *state) crash(decide *lossChooser, sector int64) (*inode, Lost) {
 	c := crash{
-		decide: decide, sector: sector, ordered: s.ordered, outcome: decide.choose("power", 1, 1, 6),
+		decide: decide, sector: sector, ordered: s.orderedData, outcome: decide.choose("power", 1, 1, 6),
 		folders: map[*inode]map[string]*inode{}, left: map[*inode]*inode{},
 	}
-	c.lost.Losses = slices.Clone(s.failed)
+	c.lost.Losses = slices.Clone(s.syncLosses)
 	c.keepNames(s)
 	return c.leave(s.root, "/"), c.lost
 }
 
 // crash is the work of deciding what one power cut loses.
 type crash struct {
-	decide    *chances
+	decide    *lossChooser
 	sector    int64                        // the size of a sector, in bytes
 	ordered   bool                         // a file never grows without its data
 	outcome   int                          // losesNothing, losesAll or losesSome
@@ -113,17 +113,17 @@ func (c *crash) keepNames(s *state) {
 	switch {
 	case c.outcome == losesAll:
 		kept = 0
-	case c.outcome == losesSome && !s.strict && kept > 0:
-		weights := evenly(kept + 1)
+	case c.outcome == losesSome && !s.posixOnly && kept > 0:
+		weights := equalWeights(kept + 1)
 		weights[0] = uint32(kept) // often only data is lost
 		kept -= c.decide.choose("names", weights...)
 	}
 	c.journaled = s.journaled
-	if !s.strict && kept > 0 { // The journal keeps attribute changes in order with the changes of names.
+	if !s.posixOnly && kept > 0 { // The journal keeps attribute changes in order with the changes of names.
 		c.journaled = max(c.journaled, s.names[kept-1].number)
 	}
 	for i, change := range s.names {
-		if i >= kept || c.outcome == losesSome && s.strict && c.decide.choose("names", 1, 1) == 1 {
+		if i >= kept || c.outcome == losesSome && s.posixOnly && c.decide.choose("names", 1, 1) == 1 {
 			c.lost.Names++
 			c.lost.add(change.what+" is lost", change.stack)
 			continue
@@ -143,17 +143,17 @@ func (c *crash) keepNames(s *state) {
 // choices are the same on any machine.
 func (c *crash) leave(i *inode, name string) *inode {
 	if c.left[i] != nil {
-		c.left[i].linked = true
+		c.left[i].hadHardLinks = true
 		return c.left[i]
 	}
-	mode, extended := c.leaveAttributes(i, name)
+	mode, extended := c.survivingAttributes(i, name)
 	left := newInode(mode, i.modified)
-	left.target, left.extended, left.original, left.source = i.target, extended, i.original, i.source
+	left.target, left.xattrs, left.original, left.source = i.target, extended, i.original, i.source
 	c.left[i] = left
 	if i.isFile() {
 		// disk is the content that has reached the disk, as opposed to the content that programs see.
-		left.disk = c.leaveContent(i, name)
-		left.now = left.disk.clone()
+		left.onDisk = c.leaveContent(i, name)
+		left.current = left.onDisk.clone()
 		return left
 	}
 	names := c.folders[i]
@@ -175,13 +175,13 @@ func (c *crash) leave(i *inode, name string) *inode {
 // leaveContent decides what is left of a file's content.
 func (c *crash) leaveContent(i *inode, name string) content {
 	if len(i.changes) == 0 || c.outcome == losesNothing {
-		disk := i.disk.clone()
+		disk := i.onDisk.clone()
 		for _, change := range i.changes {
 			change.applyAll(&disk)
 		}
 		return disk
 	}
-	disk, whole, file := i.disk.clone(), 0, fileLost
+	disk, whole, file := i.onDisk.clone(), 0, fileLost
 	if c.outcome == losesSome {
 		file = c.decide.choose("file "+name, 1, 1, 3, 3)
 	}
@@ -189,7 +189,7 @@ func (c *crash) leaveContent(i *inode, name string) content {
 	case fileWhole:
 		whole = len(i.changes)
 	case filePrefix:
-		whole = len(i.changes) - 1 - c.decide.choose("end of "+name, evenly(len(i.changes))...)
+		whole = len(i.changes) - 1 - c.decide.choose("end of "+name, equalWeights(len(i.changes))...)
 	}
 	hasGap := false // something is lost at the end of the file
 	for at, change := range i.changes {
@@ -232,14 +232,14 @@ func (c *change) describe(name string) string {
 }
 
 func (c *change) sectors(sector int64) int64 {
-	return (c.end() - c.first*pageSize + sector - 1) / sector
+	return (c.end() - c.firstPage*pageSize + sector - 1) / sector
 }
 
 // leaveChange applies what outcome leaves of a change to the disk, and records the loss.
 func (c *crash) leaveChange(disk *content, change change, outcome int, name string) {
-	from, until := change.first*pageSize, change.end()
+	from, until := change.firstPage*pageSize, change.end()
 	cut := func() int64 {
-		return from + c.sector*int64(1+c.decide.choose("cuts of "+name, evenly(int(change.sectors(c.sector))-1)...))
+		return from + c.sector*int64(1+c.decide.choose("cuts of "+name, equalWeights(int(change.sectors(c.sector))-1)...))
 	}
 	what := change.describe(name)
 	switch outcome {

@@ -148,12 +148,12 @@ func (d *Disk) disconnect() {
 func (d *Disk) Prepare(command *exec.Cmd) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
-	if err := d.read(); err != nil {
+	if err := d.applyRecords(); err != nil {
 		return err
 	}
 	// The comparer adds to the state the files that have changed without a record. Watched is set if a process uses
 	// inotify, so that the files that it changes have real times.
-	c := comparer{state: d.state, outside: func(string) {}, setsTimes: d.hasGuest || d.shared.Watched != 0}
+	c := comparer{state: d.state, onUnrecorded: func(string) {}, setsTimes: d.hasGuest || d.shared.Watched != 0}
 	if err := c.compare(d.state.root, d.Folder); err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (d *Disk) serve(request, answer *os.File) {
 		}
 		d.lock.Lock()
 		if d.shared != nil {
-			d.failed = errors.Join(d.failed, d.read())
+			d.failed = errors.Join(d.failed, d.applyRecords())
 		}
 		d.lock.Unlock()
 		if _, err := answer.Write(signal); err != nil {
@@ -211,16 +211,16 @@ func (d *Disk) Follow() error {
 	if d.hasGuest {
 		return nil
 	}
-	return d.read()
+	return d.applyRecords()
 }
 
-// read applies the pending records to the state, and removes them. The process must not run meanwhile.
-func (d *Disk) read() (err error) {
+// applyRecords applies the pending records to the state, and removes them. The process must not run meanwhile.
+func (d *Disk) applyRecords() (err error) {
 	if d.shared.Used > shm.MaxRecordBytes {
 		return fmt.Errorf("the disk has %d bytes of records, must be at most %d", d.shared.Used, shm.MaxRecordBytes)
 	}
 	if d.original != nil {
-		d.state.adopt(d.state.root, *d.original, "")
+		d.state.addOriginal(d.state.root, *d.original, "")
 		d.original = nil
 	}
 	records := d.shared.Records[:d.shared.Used]
@@ -270,7 +270,7 @@ func (d *Disk) readFile(r record) error {
 		return err
 	}
 	defer live.Close()
-	size, numbers, pages, err := differences(live, &file.now, int64(r.Offset), int64(min(r.Offset+r.Length, 1<<62)))
+	size, numbers, pages, err := differences(live, &file.current, int64(r.Offset), int64(min(r.Offset+r.Length, 1<<62)))
 	file.replace(r, size, numbers, pages)
 	return err
 }
@@ -290,9 +290,9 @@ func (d *Disk) openInode(r record, file *inode) (*os.File, error) {
 	return os.Open(filepath.Join(d.Folder, file.path()))
 }
 
-// compare finds changes of the real files that have bypassed the records. It calls outside with their names.
-func (d *Disk) compare(outside func(name string)) error {
-	return comparer{state: d.state, outside: outside}.compare(d.state.root, d.Folder)
+// scanForChanges finds changes of the real files that have bypassed the records. It calls outside with their names.
+func (d *Disk) scanForChanges(outside func(name string)) error {
+	return comparer{state: d.state, onUnrecorded: outside}.compare(d.state.root, d.Folder)
 }
 
 // SetFaults sets what is wrong with the disk from now on.
@@ -327,9 +327,9 @@ func (d *Disk) FailSync(sync, cut uint64) {
 	d.shared.FailSync, d.shared.CutLater = d.shared.Syncs+sync, cut
 }
 
-// SetDescribe sets whether the description of each change that a power cut loses names the source lines that made the
-// change. Recording them slows the run.
-func (d *Disk) SetDescribe(describe bool) { d.shared.Describe = flag(describe) }
+// SetRecordStacks sets whether the description of each change that a power cut loses names the source lines that made
+// the change. Recording them slows the run.
+func (d *Disk) SetRecordStacks(describe bool) { d.shared.Describe = flag(describe) }
 
 func flag(is bool) uint64 {
 	if is {
@@ -355,7 +355,7 @@ func (d *Disk) Status() Status {
 func (d *Disk) Corrupt(name string, offset int64) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
-	if err := d.read(); err != nil {
+	if err := d.applyRecords(); err != nil {
 		return err
 	}
 	name, err := d.resolve(name)
@@ -369,15 +369,15 @@ func (d *Disk) Corrupt(name string, offset int64) error {
 			return fmt.Errorf("corrupt %s: %w", name, fs.ErrNotExist)
 		}
 	}
-	if !file.isFile() || offset < 0 || offset >= file.now.size {
+	if !file.isFile() || offset < 0 || offset >= file.current.size {
 		return nil
 	}
 	if err := file.load(); err != nil {
 		return err
 	}
 	sector := int64(d.options.Sector)
-	data := file.now.invert(offset/sector*sector, sector)
-	file.disk.invert(offset/sector*sector, sector)
+	data := file.current.invert(offset/sector*sector, sector)
+	file.onDisk.invert(offset/sector*sector, sector)
 	path := filepath.Join(d.Folder, name)
 	live, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {

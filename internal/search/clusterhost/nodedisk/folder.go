@@ -82,11 +82,11 @@ func eachData(file *os.File, from, until int64, visit func(number int64, data []
 // and disk have the entries and the content that have reached the disk, and so survive a power cut.
 type comparer struct {
 	state *state
-	// outside is called with each file that has changed without a record.
-	outside func(name string)
-	skipped string // a path that is left out
-	only    string // if set, only this file and the folders above it are compared
-	owner   int    // the user who is to own each file; see Guest.Owner
+	// onUnrecorded is called with each file that has changed without a record.
+	onUnrecorded func(name string)
+	skipped      string // a path that is left out
+	only         string // if set, only this file and the folders above it are compared
+	owner        int    // the user who is to own each file; see Guest.Owner
 	// setsTimes sets each file's modification time from the records. That is needed after a program whose writes have
 	// given the files the real time.
 	setsTimes bool
@@ -114,7 +114,7 @@ func (c comparer) compare(folder *inode, path string) error {
 	}
 	for name := range folder.names {
 		if !found[name] {
-			c.outside(filepath.Join(path, name))
+			c.onUnrecorded(filepath.Join(path, name))
 			delete(folder.names, name)
 			delete(folder.stored, name)
 		}
@@ -150,7 +150,7 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 	file := folder.names[name]
 	isNew := file == nil || file.mode&typeMask != mode&typeMask
 	if isNew {
-		c.outside(path)
+		c.onUnrecorded(path)
 		file = newInode(mode, info.ModTime().UnixNano())
 		if mode&typeMask == typeLink {
 			if file.target, err = os.Readlink(path); err != nil {
@@ -158,7 +158,7 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 			}
 		}
 		if same := c.state.inodes[number]; same != nil && same.folder != nil && same.mode == file.mode {
-			file, same.linked = same, true
+			file, same.hadHardLinks = same, true
 		}
 		folder.names[name], folder.stored[name] = file, file
 		file.folder, file.name = folder, name
@@ -168,7 +168,7 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 	switch {
 	case file.isFolder():
 		return c.compare(file, path)
-	case !file.isFile() || !file.mapped && file.modified == modified && file.now.size == info.Size():
+	case !file.isFile() || !file.mapped && file.modified == modified && file.current.size == info.Size():
 		return nil
 	}
 	if err := file.load(); err != nil {
@@ -179,14 +179,14 @@ func (c comparer) compareEntry(folder *inode, name, path string) error {
 		return err
 	}
 	defer live.Close()
-	size, numbers, pages, err := differences(live, &file.now, 0, 1<<62)
-	if err != nil || len(numbers) == 0 && size == file.now.size {
+	size, numbers, pages, err := differences(live, &file.current, 0, 1<<62)
+	if err != nil || len(numbers) == 0 && size == file.current.size {
 		return err
 	}
 	file.replace(record{}, size, numbers, pages)
 	if !file.mapped {
 		if !isNew {
-			c.outside(path)
+			c.onUnrecorded(path)
 		}
 		file.modified = modified
 		file.sync(1<<64-1, 0, size) // a change from outside survives a power cut
@@ -199,9 +199,9 @@ type writer struct {
 	written map[*inode]string // the first path of each written file; its other names become hard links
 	inodes  map[uint64]*inode // by their inode numbers in that folder
 	// In the targets of absolute symbolic links, the folder from is replaced by the folder to.
-	from, to string
-	owner    int  // the user who is to own each file; see Guest.Owner
-	patches  bool // a file that exists gets only the pages that differ
+	from, to       string
+	owner          int  // the user who is to own each file; see Guest.Owner
+	patchesInPlace bool // a file that exists gets only the pages that differ
 
 	top string // the folder that has the root of the disk; replace removes nothing through a link or mount below it
 }
@@ -213,7 +213,7 @@ func newWriter(linksFrom, linksTo string) writer {
 // replace writes the file or folder i at a real path that now has old. Either may be nil. A folder that both have
 // stays, because removing and creating folders is most of the cost of a power cut.
 func (w writer) replace(old, i *inode, path string) error {
-	if w.patches && old != nil && i != nil && old.isPlainFile() && i.isPlainFile() {
+	if w.patchesInPlace && old != nil && i != nil && old.isPlainFile() && i.isPlainFile() {
 		return w.patch(old, i, path)
 	}
 	if old == nil || i == nil || !old.isPlainFolder() || !i.isPlainFolder() {
@@ -248,7 +248,7 @@ func (w writer) patch(old, i *inode, path string) error {
 	if err := errors.Join(old.load(), i.load()); err != nil {
 		return err
 	}
-	if err := writeFile(path, &old.now, &i.disk); err != nil {
+	if err := writeFile(path, &old.current, &i.onDisk); err != nil {
 		return err
 	}
 	return w.finish(i, path)
@@ -271,7 +271,7 @@ func (w writer) write(i *inode, path string) error {
 		}
 	case i.isFile():
 		if err = i.load(); err == nil {
-			err = writeFile(path, &content{}, &i.disk)
+			err = writeFile(path, &content{}, &i.onDisk)
 		}
 	case i.mode&typeMask == typeLink:
 		if rest, ok := strings.CutPrefix(i.target, w.from); ok {
@@ -298,11 +298,11 @@ func (w writer) finish(i *inode, path string) error {
 	}
 	_, number, mode := identify(info)
 	w.inodes[number] = i
-	if len(i.extended) == 0 && mode == i.mode && info.ModTime().UnixNano() == i.modified {
+	if len(i.xattrs) == 0 && mode == i.mode && info.ModTime().UnixNano() == i.modified {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(i.extended)) {
-		if err := setExtended(path, name, i.extended[name]); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(i.xattrs)) {
+		if err := setExtended(path, name, i.xattrs[name]); err != nil {
 			return err
 		}
 	}

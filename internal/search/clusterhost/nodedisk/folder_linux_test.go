@@ -16,7 +16,7 @@ import (
 func generateFolder(r *rand.Rand, depth int) *inode {
 	folder := newInode(typeFolder|[]uint64{0o755, 0o700, 0o2775}[r.IntN(3)], 1+r.Int64N(2))
 	file := newInode(typeFile|0o644, 1+r.Int64N(2))
-	file.disk.write(0, []byte(strings.Repeat("x", r.IntN(3)))) // the content that survives a power cut
+	file.onDisk.write(0, []byte(strings.Repeat("x", r.IntN(3)))) // the content that survives a power cut
 	link := newInode(typeLink|0o777, 1)
 	link.target = "a"
 	for _, name := range []string{"a", "b", "c"} {

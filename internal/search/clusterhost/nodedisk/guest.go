@@ -84,7 +84,7 @@ func (d *Disk) PrepareGuest(command *exec.Cmd, g Guest) error {
 			return err
 		}
 	}
-	d.state.ordered = g.OrderedData && !d.options.Strict
+	d.state.orderedData = g.OrderedData && !d.options.Strict
 	shared := &d.memory.Value.guest
 	folders := strings.Join(append([]string{g.TestFolder}, g.Installed...), "\x00") + "\x00\x00"
 	if copy(shared.folders[:], folders) < len(folders) {
@@ -102,11 +102,11 @@ func (d *Disk) handOver(owner int) error {
 	d.original, d.hasGuest, d.owner = nil, true, owner
 	defer func() { d.original = original }()
 	d.memory.Value.guest.forgetFiles()
-	if err := d.read(); err != nil {
+	if err := d.applyRecords(); err != nil {
 		return err
 	}
 	// Watched says that the program uses inotify, so the files that it has changed have real times to correct.
-	c := comparer{state: d.state, outside: func(string) {}, owner: owner, setsTimes: d.shared.Watched != 0}
+	c := comparer{state: d.state, onUnrecorded: func(string) {}, owner: owner, setsTimes: d.shared.Watched != 0}
 	if original != nil {
 		c.skipped = filepath.Join(d.Folder, original.Info.Name())
 	}
@@ -171,8 +171,8 @@ func (d *Disk) Adopt(folder Original) {
 	d.original = &folder
 }
 
-// adopt adds an Original to a folder. Its files count as synced, so they survive a power cut.
-func (s *state) adopt(folder *inode, o Original, source string) {
+// addOriginal adds an Original to a folder. Its files count as synced, so they survive a power cut.
+func (s *state) addOriginal(folder *inode, o Original, source string) {
 	_, number, mode := identify(o.Info)
 	file, name := newInode(mode, o.Info.ModTime().UnixNano()), o.Info.Name()
 	file.folder, file.name, file.original = folder, name, number
@@ -180,14 +180,14 @@ func (s *state) adopt(folder *inode, o Original, source string) {
 	switch {
 	case file.isFolder():
 		for _, entry := range o.Entries {
-			s.adopt(file, entry, o.Source)
+			s.addOriginal(file, entry, o.Source)
 		}
 	case o.Data != nil:
-		file.now.write(0, o.Data)
-		file.disk = file.now.clone()
+		file.current.write(0, o.Data)
+		file.onDisk = file.current.clone()
 	default:
 		file.source = source + "/" + name
-		file.now.size, file.disk.size = o.Info.Size(), o.Info.Size()
+		file.current.size, file.onDisk.size = o.Info.Size(), o.Info.Size()
 	}
 }
 
@@ -206,7 +206,7 @@ func (i *inode) load() error {
 		return err
 	}
 	defer source.Close()
-	_, _, i.now.pages, err = differences(source, &content{}, 0, 1<<62)
-	i.disk, i.source = i.now.clone(), ""
+	_, _, i.current.pages, err = differences(source, &content{}, 0, 1<<62)
+	i.onDisk, i.source = i.current.clone(), ""
 	return err
 }

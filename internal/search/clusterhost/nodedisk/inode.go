@@ -25,27 +25,27 @@ type inode struct {
 	modified int64  // ns since 1970
 	target   string // where a symbolic link leads
 
-	extended         map[string][]byte // extended attributes; the map is replaced, never changed
+	xattrs           map[string][]byte // xattrs attributes; the map is replaced, never changed
 	attributeChanges []attributeChange // not synced, the oldest first
 
 	names  map[string]*inode // the entries of a folder, as programs see them
 	stored map[string]*inode // the entries that have reached the disk
 
-	now     content  // the content that programs see
-	disk    content  // the content that remains if all unsynced changes are lost
+	current content  // the content that programs see
+	onDisk  content  // the content that remains if all unsynced changes are lost
 	changes []change // the unsynced changes of the content, the oldest first
 	mapped  bool     // whether programs also change the file through mmap
 
 	original uint64 // the real inode number of a pre-existing file (see Original) while its content is unchanged, or 0
 	source   string // the real file that has the content; until load reads it, now and disk have only the size
 
-	// touched is the number of the latest operation that changed the inode. allocated is the number of the latest
+	// changedInOp is the number of the latest operation that changed the inode. allocated is the number of the latest
 	// operation that changed metadata which is needed to find the data, such as the size. See state.sync.
-	touched, allocated uint64
+	changedInOp, allocatedInOp uint64
 
-	folder *inode // with name, one of the file's directory entries, as programs see it; nil if there is none
-	name   string
-	linked bool // whether the file has had several hard links at a time
+	folder       *inode // with name, one of the file's directory entries, as programs see it; nil if there is none
+	name         string
+	hadHardLinks bool // whether the file has had several hard links at a time
 }
 
 func newInode(mode uint64, modified int64) *inode {
@@ -61,12 +61,12 @@ func (i *inode) isFile() bool   { return i.mode&typeMask == typeFile }
 
 // isPlainFolder reports whether i is a folder that its owner may change, without extended attributes.
 func (i *inode) isPlainFolder() bool {
-	return i.isFolder() && i.mode&0o700 == 0o700 && len(i.extended) == 0
+	return i.isFolder() && i.mode&0o700 == 0o700 && len(i.xattrs) == 0
 }
 
 // isPlainFile reports whether i is a file with one name that its owner may change, without extended attributes.
 func (i *inode) isPlainFile() bool {
-	return i.isFile() && i.mode&0o200 != 0 && !i.linked && len(i.extended) == 0
+	return i.isFile() && i.mode&0o200 != 0 && !i.hadHardLinks && len(i.xattrs) == 0
 }
 
 func (i *inode) permissions() fs.FileMode {
@@ -114,13 +114,13 @@ func (i *inode) findName(file *inode) bool {
 // add tracks an unsynced change that has already been applied to i.now.
 func (i *inode) add(c change) {
 	if len(i.changes) == maxChanges {
-		i.changes[0].applyAll(&i.disk)
+		i.changes[0].applyAll(&i.onDisk)
 		i.changes = slices.Delete(i.changes, 0, 1)
 	}
 	i.changes = append(i.changes, c)
-	i.touched = c.number
+	i.changedInOp = c.number
 	if c.resizes {
-		i.allocated = c.number
+		i.allocatedInOp = c.number
 	}
 }
 
@@ -129,18 +129,18 @@ func (i *inode) write(r record) {
 	if len(r.data) == 0 {
 		return
 	}
-	i.now.write(int64(r.Offset), r.data)
+	i.current.write(int64(r.Offset), r.data)
 	first, last := int64(r.Offset)/pageSize, (int64(r.Offset)+int64(len(r.data))-1)/pageSize
-	c := change{number: r.Number, first: first, offset: int64(r.Offset), size: i.now.size, stack: r.stack}
+	c := change{number: r.Number, firstPage: first, offset: int64(r.Offset), size: i.current.size, stack: r.stack}
 	for number := first; number <= last; number++ {
-		c.pages = append(c.pages, i.now.pages[number])
+		c.pages = append(c.pages, i.current.pages[number])
 	}
 	i.add(c)
 }
 
 func (i *inode) resize(r record) {
-	if int64(r.Length) != i.now.size {
-		i.now.resize(int64(r.Length))
+	if int64(r.Length) != i.current.size {
+		i.current.resize(int64(r.Length))
 		i.add(change{number: r.Number, resizes: true, size: int64(r.Length), stack: r.stack})
 	}
 }
@@ -148,15 +148,15 @@ func (i *inode) resize(r record) {
 // replace sets the size of the file and the given pages, as unsynced changes of the operation r. numbers are the keys
 // of pages, sorted.
 func (i *inode) replace(r record, size int64, numbers []int64, pages map[int64]*page) {
-	if size != i.now.size {
+	if size != i.current.size {
 		r.Length = uint64(size)
 		i.resize(r)
 	}
 	for len(numbers) > 0 {
-		c := change{number: r.Number, first: numbers[0], size: size, stack: r.stack}
-		for len(numbers) > 0 && numbers[0] == c.first+int64(len(c.pages)) {
-			i.now.set(numbers[0], pages[numbers[0]])
-			c.pages = append(c.pages, i.now.pages[numbers[0]])
+		c := change{number: r.Number, firstPage: numbers[0], size: size, stack: r.stack}
+		for len(numbers) > 0 && numbers[0] == c.firstPage+int64(len(c.pages)) {
+			i.current.set(numbers[0], pages[numbers[0]])
+			c.pages = append(c.pages, i.current.pages[numbers[0]])
 			numbers = numbers[1:]
 		}
 		i.add(c)
@@ -166,7 +166,7 @@ func (i *inode) replace(r record, size int64, numbers []int64, pages map[int64]*
 // sync applies to i.disk what the operations up to the given operation number have written between the offsets from and
 // until. It reports whether they have resized the file or allocated pages.
 func (i *inode) sync(number uint64, from, until int64) (allocates bool) {
-	whole := from == 0 && until >= i.now.size
+	whole := from == 0 && until >= i.current.size
 	last := -1
 	for at := range i.changes {
 		if i.changes[at].number <= number && (whole || i.changes[at].resizes) {
@@ -174,7 +174,7 @@ func (i *inode) sync(number uint64, from, until int64) (allocates bool) {
 		}
 	}
 	for at := range i.changes[:last+1] {
-		allocates = i.changes[at].applyAll(&i.disk) || allocates
+		allocates = i.changes[at].applyAll(&i.onDisk) || allocates
 	}
 	i.changes = slices.Delete(i.changes, 0, last+1)
 	if whole {
@@ -187,16 +187,16 @@ func (i *inode) sync(number uint64, from, until int64) (allocates bool) {
 			continue
 		}
 		start, end := from/pageSize*pageSize, (until+pageSize-1)/pageSize*pageSize
-		allocates = c.apply(&i.disk, start, end) || allocates
+		allocates = c.apply(&i.onDisk, start, end) || allocates
 		left = append(left, c.without(start, end)...)
 	}
 	i.changes = left
 	return allocates
 }
 
-// forget drops and returns the unsynced changes up to the given operation number, as a failed fsync does: they count as
-// written, although they never reach the disk.
-func (i *inode) forget(number uint64) (forgotten []change) {
+// dropUnsynced drops and returns the unsynced changes up to the given operation number, as a failed fsync does: they
+// count as written, although they never reach the disk.
+func (i *inode) dropUnsynced(number uint64) (forgotten []change) {
 	for len(i.changes) > 0 && i.changes[0].number <= number {
 		forgotten, i.changes = append(forgotten, i.changes[0]), i.changes[1:]
 	}

@@ -83,7 +83,7 @@ var ownNetwork = syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 
 // File operations have the results that they have after chroot, and what they have synced survives a power cut.
 func TestFilesAsInTheKernel(t *testing.T) {
-	if binary := isolate(t, "sequences"); binary != "" {
+	if binary := rerunIsolated(t, "sequences"); binary != "" {
 		comparison{t, binary, "files", simulateFiles, marshalJSON, ownNetwork}.run()
 	}
 }
@@ -93,7 +93,7 @@ func TestSocketsAsInTheKernel(t *testing.T) {
 	if _, err := os.Stat("/proc/sys/net/ipv6"); err != nil {
 		t.Skip("this kernel has no IPv6")
 	}
-	if binary := isolate(t, "sequences"); binary != "" {
+	if binary := rerunIsolated(t, "sequences"); binary != "" {
 		comparison{t, binary, "sockets", simulateSockets, marshalJSON, ownNetwork}.run()
 	}
 }

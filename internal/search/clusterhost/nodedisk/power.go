@@ -61,7 +61,7 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 	if cut.draws > 1 {
 		label += fmt.Sprintf("state %d/", cut.draws)
 	}
-	left, lost := cut.state.crash(&chances{chooser, label, d.streams}, int64(d.options.Sector))
+	left, lost := cut.state.crash(&lossChooser{chooser, label, d.streams}, int64(d.options.Sector))
 	// If a guest's operations are not recorded, changes without a record are expected, and are not reported.
 	if !d.hasGuest || !d.memory.Value.guest.unrecorded {
 		lost.Outside = cut.outside
@@ -79,11 +79,11 @@ func (d *Disk) draw(chooser choice.Chooser) (lost Lost, isNew bool, err error) {
 // digest adds the durable names and contents of a file or folder to a hash. i.disk is the durable content, i.stored has
 // the durable entries of a folder, and i.source is the real file of content that is not loaded yet.
 func (i *inode) digest(to hash.Hash) {
-	fmt.Fprintf(to, "%o %q %q %d %d %d\n", i.mode, i.target, i.extended, i.disk.size, len(i.disk.pages), len(i.stored))
+	fmt.Fprintf(to, "%o %q %q %d %d %d\n", i.mode, i.target, i.xattrs, i.onDisk.size, len(i.onDisk.pages), len(i.stored))
 	fmt.Fprintln(to, i.source)
-	for _, number := range slices.Sorted(maps.Keys(i.disk.pages)) {
+	for _, number := range slices.Sorted(maps.Keys(i.onDisk.pages)) {
 		fmt.Fprintln(to, number)
-		to.Write(i.disk.pages[number][:])
+		to.Write(i.onDisk.pages[number][:])
 	}
 	for _, name := range slices.Sorted(maps.Keys(i.stored)) {
 		fmt.Fprintf(to, "%q\n", name)
@@ -94,14 +94,14 @@ func (i *inode) digest(to hash.Hash) {
 // replace replaces all real files of the disk with the tree below root. catchUp must have been called before.
 func (d *Disk) replace(root *inode) error {
 	w := newWriter("", "")
-	w.owner, w.patches, w.top = d.owner, d.hasGuest, filepath.Dir(d.Folder)
+	w.owner, w.patchesInPlace, w.top = d.owner, d.hasGuest, filepath.Dir(d.Folder)
 	if err := w.replace(d.state.root, root, d.Folder); err != nil {
 		return err
 	}
 	d.memory.Value.guest.keepFiles(d.shared.Device, d.state, w)
-	ordered := d.state.ordered
+	ordered := d.state.orderedData
 	d.state = newState(root, w.inodes, d.options.Strict)
-	d.state.ordered = ordered
+	d.state.orderedData = ordered
 	d.shared.CutAt, d.shared.CutSync, d.shared.FailSync = 0, 0, 0 // cancels the planned power cuts and sync failure
 	return d.makeFolders("/tmp", "/etc")
 }
@@ -121,7 +121,7 @@ func (d *Disk) copyTo(folder string) (*inode, writer, error) {
 		return nil, w, err
 	}
 	// With default choices, a crash loses nothing.
-	nothing := &chances{choice.NewReplayer(nil, nil), d.node, map[string]*choice.Stream{}}
+	nothing := &lossChooser{choice.NewReplayer(nil, nil), d.node, map[string]*choice.Stream{}}
 	whole, _ := d.state.crash(nothing, int64(d.options.Sector))
 	return whole, w, w.write(whole, folder)
 }
@@ -129,7 +129,7 @@ func (d *Disk) copyTo(folder string) (*inode, writer, error) {
 // catchUp applies the pending records of the node's file operations to d.state, and compares the real files with the
 // result. It returns the files that have changed without a record.
 func (d *Disk) catchUp() (outside []string, err error) {
-	err = errors.Join(d.failed, d.read(), d.compare(func(name string) {
+	err = errors.Join(d.failed, d.applyRecords(), d.scanForChanges(func(name string) {
 		outside = append(outside, strings.TrimPrefix(name, d.Folder))
 	}))
 	return outside, err

@@ -156,7 +156,7 @@ func TestProgramsNoticeFaults(t *testing.T) {
 // The stacks of a power cut, and of the data that it loses, point to the lines of the program.
 func TestLossesNameTheProgram(t *testing.T) {
 	n := newNode(t, build(t, "stores"), 1, nodedisk.Options{})
-	n.SetDescribe(true)
+	n.SetRecordStacks(true)
 	n.CutPower(50, false)
 	n.run("rename-nosync")
 	status := n.Status()

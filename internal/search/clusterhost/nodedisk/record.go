@@ -10,9 +10,9 @@ import (
 // record is one change of a disk. Files and folders are identified by their inode numbers.
 type record struct {
 	shm.Record
-	name, second string // file names; second is the new name of a rename
-	stack        string // the program's call stack at the change, if known
-	data         []byte // valid until the record's memory is used again
+	name, newName string // file names; second is the new name of a rename
+	stack         string // the program's call stack at the change, if known
+	data          []byte // valid until the record's memory is used again
 }
 
 const recordHeadSize = int(unsafe.Sizeof(shm.Record{}))
@@ -39,7 +39,7 @@ func cutRecord(records []byte) (r record, rest []byte, err error) {
 		return found
 	}
 	// The head has the sizes of the four parts that follow it. Place is the size of the stack.
-	r.name, r.second, r.stack = string(next(r.Name)), string(next(r.Second)), string(next(r.Place))
+	r.name, r.newName, r.stack = string(next(r.Name)), string(next(r.Second)), string(next(r.Place))
 	r.data = next(r.Data)
 	if uint64(recordHeadSize)+following > r.Size || r.Size > uint64(len(records)) {
 		return r, nil, errors.New("a record of the disk is longer than its memory")

@@ -13,13 +13,13 @@ const maxNameChanges = 4096
 
 // state is what programs have done to the disk of a node: what they see, and what of it has reached the disk.
 type state struct {
-	strict    bool // a sync keeps only what POSIX promises, not what ext4 does; see Options.Strict
-	ordered   bool // no file grows without its data; see Guest.OrderedData
-	root      *inode
-	inodes    map[uint64]*inode // by real inode number
-	names     []nameChange      // the changes of names that are not on the disk, the oldest first
-	failed    []Loss            // the data that failed syncs have lost
-	journaled uint64            // changes of attributes up to this operation are on the disk
+	posixOnly   bool // a sync keeps only what POSIX promises, not what ext4 does; see Options.Strict
+	orderedData bool // no file grows without its data; see Guest.OrderedData
+	root        *inode
+	inodes      map[uint64]*inode // by real inode number
+	names       []nameChange      // the changes of names that are not on the disk, the oldest first
+	syncLosses  []Loss            // the data that failed syncs have lost
+	journaled   uint64            // changes of attributes up to this operation are on the disk
 }
 
 // nameChange is a change of names that the file system makes atomically.
@@ -39,7 +39,7 @@ type entry struct {
 
 func newState(root *inode, inodes map[uint64]*inode, strict bool) *state {
 	root.name = "/"
-	return &state{strict: strict, root: root, inodes: inodes}
+	return &state{posixOnly: strict, root: root, inodes: inodes}
 }
 
 // apply updates the state with one record. It ignores a record about a file that the disk does not have.
@@ -59,7 +59,7 @@ func (s *state) apply(r record) {
 		return
 	case shm.AllSynced:
 		for _, i := range s.inodes {
-			i.sync(r.Number, 0, i.now.size)
+			i.sync(r.Number, 0, i.current.size)
 		}
 		s.keepNames(r.Number)
 		return
@@ -77,7 +77,7 @@ func (s *state) apply(r record) {
 	case shm.Linked:
 		if folder != nil {
 			what := fmt.Sprintf("the link %s to %s", pathOf(folder, r.name), file.path())
-			file.linked = true
+			file.hadHardLinks = true
 			s.change(r, what, entry{folder, r.name, file})
 		}
 	case shm.Set, shm.AttributeSet, shm.AttributeRemoved: // shm.Set changes the mode and the modification time
@@ -112,15 +112,15 @@ func (s *state) rename(r record, from, to *inode) {
 	if from == nil || to == nil || from.names[r.name] == nil {
 		return
 	}
-	moved, replaced := from.names[r.name], to.names[r.second]
+	moved, replaced := from.names[r.name], to.names[r.newName]
 	if moved == replaced {
 		return // two names of one file: nothing happens
 	}
 	if r.Mode&exchange == 0 {
 		replaced = nil
 	}
-	what := fmt.Sprintf("the renaming of %s to %s", pathOf(from, r.name), pathOf(to, r.second))
-	s.change(r, what, entry{from, r.name, replaced}, entry{to, r.second, moved})
+	what := fmt.Sprintf("the renaming of %s to %s", pathOf(from, r.name), pathOf(to, r.newName))
+	s.change(r, what, entry{from, r.name, replaced}, entry{to, r.newName, moved})
 }
 
 // change applies new directory entries to the view that programs have, and queues them as not yet on the disk.
@@ -131,13 +131,13 @@ func (s *state) change(r record, what string, entries ...entry) {
 			old.folder, old.name = nil, ""
 			unnamed = append(unnamed, old)
 		}
-		e.folder.modified, e.folder.touched, e.folder.allocated = int64(r.Time), r.Number, r.Number
+		e.folder.modified, e.folder.changedInOp, e.folder.allocatedInOp = int64(r.Time), r.Number, r.Number
 		if e.file == nil {
 			delete(e.folder.names, e.name)
 			continue
 		}
 		e.folder.names[e.name] = e.file
-		e.file.touched, e.file.allocated = r.Number, r.Number
+		e.file.changedInOp, e.file.allocatedInOp = r.Number, r.Number
 	}
 	for _, e := range entries { // Set the new names only now, or the loop above could clear them.
 		if e.file != nil {
@@ -145,7 +145,7 @@ func (s *state) change(r record, what string, entries ...entry) {
 		}
 	}
 	for _, file := range unnamed {
-		if file.folder == nil && file.linked {
+		if file.folder == nil && file.hadHardLinks {
 			s.root.findName(file)
 		}
 	}
@@ -210,10 +210,10 @@ func (s *state) keepNamesIn(folder *inode, number uint64) {
 // folder are kept when the folder is synced.
 func (s *state) sync(r record, file *inode) {
 	if r.Mode == shm.SyncFailed {
-		for _, c := range file.forget(r.Number) {
-			s.failed = append(s.failed, Loss{"a sync fails, and " + c.describe(file.path()) + " lost", r.stack})
+		for _, c := range file.dropUnsynced(r.Number) {
+			s.syncLosses = append(s.syncLosses, Loss{"a sync fails, and " + c.describe(file.path()) + " lost", r.stack})
 		}
-		s.failed = s.failed[max(0, len(s.failed)-maxLosses):]
+		s.syncLosses = s.syncLosses[max(0, len(s.syncLosses)-maxLosses):]
 		return
 	}
 	until := int64(min(r.Offset+r.Length, 1<<62))
@@ -222,14 +222,14 @@ func (s *state) sync(r record, file *inode) {
 		file.attributeChanges = file.changesAfter(r.Number)
 	}
 	switch {
-	case s.strict && file.isFolder():
+	case s.posixOnly && file.isFolder():
 		s.keepNamesIn(file, r.Number)
-	case s.strict:
+	case s.posixOnly:
 	case allocates:
 		s.keepNames(r.Number)
 	case r.Mode == shm.SyncData:
-		s.keepNames(file.allocated)
+		s.keepNames(file.allocatedInOp)
 	default:
-		s.keepNames(file.touched)
+		s.keepNames(file.changedInOp)
 	}
 }

@@ -84,7 +84,7 @@ func (p *program) syncRange(name string, offset, length, mode uint64) {
 func (p *program) rename(from, to string) {
 	p.do(record{
 		Record: shm.Record{Kind: shm.Renamed, Folder: p.folder(from), Target: p.folder(to)},
-		name:   path.Base(from), second: path.Base(to),
+		name:   path.Base(from), newName: path.Base(to),
 	})
 }
 
@@ -130,13 +130,13 @@ func files(root *inode, contentOf func(*inode) content, names func(*inode) map[s
 // sees returns the files as the running program sees them, including changes that are not synced.
 func (p *program) sees() map[string]string {
 	names := func(i *inode) map[string]*inode { return i.names }
-	return files(p.state.root, func(i *inode) content { return i.now }, names)
+	return files(p.state.root, func(i *inode) content { return i.current }, names)
 }
 
 // crash returns the files that a power cut would leave. chooser decides which changes are lost.
 func (p *program) crash(chooser choice.Chooser) map[string]string {
-	left, _ := p.state.crash(&chances{chooser, "a", map[string]*choice.Stream{}}, pageSize)
-	return files(left, func(i *inode) content { return i.disk }, func(i *inode) map[string]*inode { return i.stored })
+	left, _ := p.state.crash(&lossChooser{chooser, "a", map[string]*choice.Stream{}}, pageSize)
+	return files(left, func(i *inode) content { return i.onDisk }, func(i *inode) map[string]*inode { return i.stored })
 }
 
 // describe returns files in one line: "a=1 b=".
@@ -387,7 +387,7 @@ func TestManyLossesOfOneFileDoNotHideOthers(t *testing.T) {
 		p.write("temporary", i, "b")
 		p.state.root.names["temporary"].changes[i].stack = "log.Print"
 	}
-	_, lost := p.state.crash(&chances{allLost{}, "a", map[string]*choice.Stream{}}, pageSize)
+	_, lost := p.state.crash(&lossChooser{allLost{}, "a", map[string]*choice.Stream{}}, pageSize)
 	require.Equal(t, []Loss{
 		{What: "1 bytes of /log at 0 are lost"},
 		{"1 bytes of /temporary at 0 are lost", "log.Print"}, {"1 bytes of /temporary at 1 are lost", "log.Print"},

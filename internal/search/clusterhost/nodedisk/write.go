@@ -14,7 +14,7 @@ import (
 func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
-	if err := d.read(); err != nil {
+	if err := d.applyRecords(); err != nil {
 		return err
 	}
 	// If no process can have run since the previous call, this file is the only change, and the other real files need
@@ -33,10 +33,10 @@ func (d *Disk) MakeFolder(name string) error {
 	if err != nil || exists(filepath.Join(d.Folder, name)) {
 		return err
 	}
-	if err := errors.Join(d.read(), d.makeFolders(name)); err != nil {
+	if err := errors.Join(d.applyRecords(), d.makeFolders(name)); err != nil {
 		return err
 	}
-	return d.compare(func(string) {})
+	return d.scanForChanges(func(string) {})
 }
 
 // RemoveIfEmpty removes a file that exists and is empty. The removal survives a power cut. No process may use the disk.
@@ -51,10 +51,10 @@ func (d *Disk) RemoveIfEmpty(name string) error {
 	if info, err := os.Lstat(path); err != nil || info.Size() > 0 {
 		return nil
 	}
-	if err := errors.Join(d.read(), os.Remove(path), d.touch(filepath.Dir(name), time.Unix(0, shm.Epoch))); err != nil {
+	if err := errors.Join(d.applyRecords(), os.Remove(path), d.touch(filepath.Dir(name), time.Unix(0, shm.Epoch))); err != nil {
 		return err
 	}
-	return d.compare(func(string) {})
+	return d.scanForChanges(func(string) {})
 }
 
 // copyBorrowed copies a file of the real machine to the simulated disk, for a program that has only read ("borrowed")
@@ -62,7 +62,7 @@ func (d *Disk) RemoveIfEmpty(name string) error {
 // the disk is scanned for the new file.
 func (d *Disk) copyBorrowed(r record) error {
 	if r.name == "" {
-		return d.compare(func(string) {})
+		return d.scanForChanges(func(string) {})
 	}
 	data, err := os.ReadFile(r.name)
 	if err != nil {
@@ -88,7 +88,7 @@ func (d *Disk) writeFile(name string, data []byte, now time.Time, onlyChange boo
 	if err := d.touch(name, now); err != nil {
 		return err
 	}
-	c := comparer{state: d.state, outside: func(string) {}}
+	c := comparer{state: d.state, onUnrecorded: func(string) {}}
 	if onlyChange {
 		c.only = path
 	}

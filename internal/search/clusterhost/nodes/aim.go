@@ -146,15 +146,15 @@ func (ts *triggers) noteMessage(from, to *node, kind messageKind, sent, arrives 
 // noteWrites lets faults be aimed at the end of a window in which a node has written or synced. The trigger is named
 // after the likely cause of the write: the latest message to the node, or the node's restart.
 func (ts *triggers) noteWrites(n *node) {
-	if ts.injector.disturbed == nil || !n.isServer() {
+	if ts.injector.faultPlan == nil || !n.isServer() {
 		return
 	}
 	status := n.disk.Status()
 	before, known := ts.writes[n]
-	if known && before.life != n.life {
+	if known && before.life != n.incarnation {
 		before.received = "its restart"
 	}
-	ts.writes[n] = writes{status.Operations, status.Syncs, before.received, n.life}
+	ts.writes[n] = writes{status.Operations, status.Syncs, before.received, n.incarnation}
 	if !known || status.Operations == before.operations {
 		return
 	}
@@ -194,7 +194,7 @@ func (e triggerEvent) describe() string {
 
 // trigger counts an event. If a fault is aimed at the event, it plans the fault for the time at.
 func (ts *triggers) trigger(e triggerEvent, at int64) {
-	current := ts.injector.disturbed
+	current := ts.injector.faultPlan
 	if !e.node.isServer() || len(current.kinds) == 0 {
 		return
 	}
@@ -222,7 +222,7 @@ func (ts *triggers) trigger(e triggerEvent, at int64) {
 		other.Before = other.Times
 	}
 	episode := ts.injector.aimedEpisode(t, current.kinds)
-	ts.injector.record.drawn(episode, aimLabel(t.Name))
+	ts.injector.record.addDrawnEpisode(episode, aimLabel(t.Name))
 	ts.injector.clock.At(at, func() {
 		if current.ended || !ts.injector.aimAt(episode, e.node) {
 			return
@@ -243,7 +243,7 @@ func (in *injector) aimedEpisode(t *trigger, kinds []string) *episode {
 		})
 	}
 	e := &episode{
-		kind: kinds[draw("kind", len(kinds))], lasts: shortest << draw("length", lengths),
+		kind: kinds[draw("kind", len(kinds))], lasts: shortestEpisode << draw("length", episodeLengths),
 		// The upper half of the values of side would select the busiest node.
 		side: draw("side", sides/2), strength: draw("strength", strengths),
 	}
@@ -256,9 +256,9 @@ func (in *injector) aimedEpisode(t *trigger, kinds []string) *episode {
 
 // aimAt makes an episode affect a node. It reports whether faults may affect that node.
 func (in *injector) aimAt(e *episode, n *node) bool {
-	e.where = slices.Index(in.targets(), n)
-	if e.where >= 0 && e.kind == sim.FaultPartition.String() {
-		e.where = 1<<(e.where%15) - 1 // the side of the partition that has only this node; see shapeOf
+	e.nodeChoice = slices.Index(in.targets(), n)
+	if e.nodeChoice >= 0 && e.kind == sim.FaultPartition.String() {
+		e.nodeChoice = 1<<(e.nodeChoice%15) - 1 // the side of the partition that has only this node; see shapeOf
 	}
-	return e.where >= 0
+	return e.nodeChoice >= 0
 }

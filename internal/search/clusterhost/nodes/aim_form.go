@@ -32,7 +32,7 @@ type WeightedForm struct {
 }
 
 // shapeWeights prefer partitions that isolate a node from the other servers, but not from its clients.
-var shapeWeights = [shapes]float64{
+var shapeWeights = [shapeCount]float64{
 	shapeSplit: 1, shapeCutOff: 0.7, shapeOneWay: 0.5, shapeBridge: 0.25, shapeFlapping: 0.2, shapeLossy: 0.2,
 }
 
@@ -66,8 +66,8 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 	name := t.Kinds[kind]
 	ends := slices.Contains(endingKinds, name)
 	var forms []WeightedForm
-	for length := range uint8(lengths) {
-		lasts := shortest << length
+	for length := range uint8(episodeLengths) {
+		lasts := shortestEpisode << length
 		f := WeightedForm{
 			Form: Form{Kind: uint8(kind), Length: length}, Weight: lengthWeight(lasts, t.Left, ends),
 			Long: lasts >= t.Left/2,
@@ -100,9 +100,9 @@ func (t Trigger) Forms(kind int) []WeightedForm {
 // lengthWeight returns the weight of a fault's length. left is the remaining time with faults, and ends says that the
 // fault ends the node's process.
 func lengthWeight(lasts, left time.Duration, ends bool) float64 {
-	long := lasts >= left/2 && lasts < left || lasts == shortest<<(lengths-1)
+	long := lasts >= left/2 && lasts < left || lasts == shortestEpisode<<(episodeLengths-1)
 	switch {
-	case ends && lasts == shortest, !ends && long:
+	case ends && lasts == shortestEpisode, !ends && long:
 		return 1
 	case ends:
 		return 0.04

@@ -18,11 +18,11 @@ func rangeOf[T cmp.Ordered](values ...T) string {
 // name.
 func TestFaultsKeepTheirReleasedBounds(t *testing.T) {
 	for _, bound := range []struct{ name, released, now string }{
-		{"the length of a fault", "100ms to 12.8s", rangeOf(shortest, shortest<<(lengths-1))},
+		{"the length of a fault", "100ms to 12.8s", rangeOf(shortestEpisode, shortestEpisode<<(episodeLengths-1))},
 		{"SlowLinks", "1ms to 100ms", rangeOf(slowLinks[:]...)},
 		{"SlowDisks", "1ms to 1s", rangeOf(slowDisks[:]...)},
 		{"BadLookups", "100ms to 10s", rangeOf(slowLookups[:]...)},
-		{"Clocks", "10ms to 30s", rangeOf(wrongClocks[:]...)},
+		{"Clocks", "10ms to 30s", rangeOf(clockSkews[:]...)},
 		{"FailingDisks, of 1000 operations", "1 to 200", rangeOf(failingDisks[:]...)},
 		{"Partitions, of 1000 packets", "20 to 600", rangeOf(lossyLinks[:]...)},
 		{"StalledReplies and PausedReaders", "20ms to 12s", rangeOf(replyDelays[:]...)},

@@ -39,12 +39,12 @@ type cluster struct {
 	guests   *guests
 	toHost   func(*node, frame) // receives what is sent to hostAddress
 
-	folder    string            // has the files of the nodes
-	disks     nodedisk.Options  // for the nodes that are added later
-	lives     map[string]uint64 // number of processes that the nodes of each name have had
-	reference bool              // whether the cluster runs only for comparison; its nodes' output is not recorded
-	watchdog  watchdog          // ends a node that blocks in real time
-	affinity  *affinity         // keeps the host and the nodes on one CPU
+	folder        string            // has the files of the nodes
+	disks         nodedisk.Options  // for the nodes that are added later
+	processCounts map[string]uint64 // number of processes that the nodes of each name have had
+	reference     bool              // whether the cluster runs only for comparison; its nodes' output is not recorded
+	watchdog      watchdog          // ends a node that blocks in real time
+	affinity      *affinity         // keeps the host and the nodes on one CPU
 }
 
 // addNamed adds a node without a program.
@@ -88,7 +88,7 @@ func (c *cluster) add(n *node) error {
 		return err
 	}
 	n.output, err = os.OpenFile(folder+".out", os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o644)
-	n.disk.SetDescribe(c.run.Test.Describe)
+	n.disk.SetRecordStacks(c.run.Test.Describe)
 	return err
 }
 
@@ -117,10 +117,10 @@ func (c *cluster) boot(n *node) error {
 	if n.program.Guest != nil {
 		launch = c.launchGuest
 	}
-	c.lives[n.Name]++
-	n.life, n.diskErrors = c.lives[n.Name], n.failedOperations()
+	c.processCounts[n.Name]++
+	n.incarnation, n.diskErrorsAtStart = c.processCounts[n.Name], n.failedOperations()
 	c.beginOutput(n)
-	c.shareNames(n, memory)
+	c.shareDNSNames(n, memory)
 	// Places is the shared memory that says at which line a goroutine is to be held while a fault begins.
 	c.injector.allowHold(n, &memory.Value.Places)
 	if err := launch(n, p); err != nil {
@@ -128,11 +128,11 @@ func (c *cluster) boot(n *node) error {
 		return err
 	}
 	// Off says that the machine has no power, and Ends that the program is expected to exit by itself.
-	n.process, n.Running, n.Off, n.Paused, n.ending, n.result = p, true, false, false, n.program.Ends, nil
+	n.process, n.Running, n.Off, n.Paused, n.exitExpected, n.result = p, true, false, false, n.program.Ends, nil
 	c.record.booted(n)
 	c.await(n)
 	if n.result == nil && n.program.Guest == nil {
-		c.affinity.pinProcess(p.started.Load())
+		c.affinity.pinProcess(p.osProcess.Load())
 	}
 	c.route(n)
 	return nil
@@ -155,7 +155,7 @@ func (c *cluster) runWindow(running ...*node) {
 // grant hands a node the frames that have arrived for it, and lets it run its window.
 func (c *cluster) grant(n *node) {
 	memory, pending, until := n.process.memory, n.Pending, n.until
-	n.woke = max(min(n.due(), until), n.resumed)
+	n.windowBegan = max(min(n.due(), until), n.resumed)
 	n.Pending = memory.receive(pending, until)
 	if len(n.Pending) > 0 {
 		until = min(until, n.Pending[0].At) // The inbox had no room for more.
@@ -176,7 +176,7 @@ func (c *cluster) grant(n *node) {
 // await waits until the node has run to the end of its window, or has ended.
 func (c *cluster) await(n *node) {
 	p := n.process
-	c.watchdog.begin(p)
+	c.watchdog.beginWait(p)
 	waits := p.link.wait()
 	c.watchdog.end()
 	if waits {
@@ -193,7 +193,7 @@ func (c *cluster) await(n *node) {
 	c.checkCrash(n)
 	c.noteHandlerPanic(n)
 	c.outcome.notePolling(n, &p.memory.Value.Polling)
-	if n.isTest() && c.run.hasLocal(n) {
+	if n.isTest() && c.run.hasLocalServers(n) {
 		adjustTimes(n.result, &p.memory.Value.Local)
 	}
 	if !n.isTest() {
@@ -204,11 +204,11 @@ func (c *cluster) await(n *node) {
 			}
 		}
 	}
-	if !n.isTest() && c.run.hasLocal(n) {
+	if !n.isTest() && c.run.hasLocalServers(n) {
 		if report := c.run.Local.Service.FailedFiles; report != nil && !c.run.Local.isServer(n.Name) {
 			report(n.disk.Failures())
 		}
-		c.outcome.sought = append(c.outcome.sought, p.result.Sought...)
+		c.outcome.unservedPorts = append(c.outcome.unservedPorts, p.result.Sought...)
 	}
 	c.outcome.results = append(c.outcome.results, p.result)
 }
@@ -216,7 +216,7 @@ func (c *cluster) await(n *node) {
 // route takes the frames that a node has sent, and decides when they arrive.
 func (c *cluster) route(n *node) {
 	c.outcome.readLog(n)
-	c.followLocal(n)
+	c.updateLocalServers(n)
 	c.starts.countOperations()
 	for _, f := range n.process.memory.sent() {
 		c.observe(n, f, true)
@@ -224,7 +224,7 @@ func (c *cluster) route(n *node) {
 		f.Peer = n.Address
 		switch receiver := c.roster.byAddress[to]; {
 		case f.Kind == shm.FrameHeld:
-			c.injector.held(n, f)
+			c.injector.handleHeld(n, f)
 		case f.Kind == shm.FrameTimeouts, f.Kind == shm.FrameUnread:
 			c.net.NoteSocket(n.Endpoint, f)
 		case to == hostAddress:
@@ -232,7 +232,7 @@ func (c *cluster) route(n *node) {
 		// Nothing responds at the address, so the frame is dropped, and the sender retransmits without success.
 		case c.net.Realistic && c.roster.isDead(to) && c.net.Conn(f.Conn) == nil:
 		case receiver != nil && f.Kind == shm.FrameCallers:
-			c.guests.noteCallers(f)
+			c.guests.noteWriterStack(f)
 		case receiver != nil:
 			c.starts.noteFrame(n, receiver, f)
 			c.sendThrough(c.run.taps(), n, receiver, f) // taps may intercept the frame
@@ -260,15 +260,15 @@ func (c *cluster) noteFrame(sender, receiver *network.Endpoint, f frame, sent in
 		c.injector.noteServerMessage()
 	}
 	conn := c.net.Conn(f.Conn)
-	if c.injector.disturbed != nil && (f.Kind == shm.FrameData && conn != nil || f.Kind == shm.FrameDatagram) {
+	if c.injector.faultPlan != nil && (f.Kind == shm.FrameData && conn != nil || f.Kind == shm.FrameDatagram) {
 		c.triggers.noteMessage(from, to, c.triggers.kinds.classify(from, to, conn, f), sent, f.At)
 	}
 }
 
 // gone notes that the process of the node has ended. Its machine closes the connections, unless the power is off.
 func (c *cluster) gone(n *node) {
-	command, lived := n.process.command, time.Duration(n.woke-n.process.began)
-	c.injector.collectPlaces(n)
+	command, lived := n.process.command, time.Duration(n.windowBegan-n.process.began)
+	c.injector.collectPassCounts(n)
 	n.closeProcess()
 	if n.isTest() {
 		return
@@ -296,16 +296,16 @@ func (c *cluster) gone(n *node) {
 		c.outcome.failed, c.outcome.ended = true, c.endRecord(n, n.code)
 	case n.container != nil:
 		n.container.onExit()
-	case !n.ending:
+	case !n.exitExpected:
 		c.exited(n, lived)
 	}
 	if n.shutdown != nil {
 		c.injector.endShutdown(n)
 	}
-	for _, waiting := range n.waiting {
+	for _, waiting := range n.exitWaiters {
 		waiting(n.exitReply())
 	}
-	n.waiting = nil
+	n.exitWaiters = nil
 }
 
 // restart starts the program of a node again if it does not run.
@@ -333,7 +333,7 @@ func (c *cluster) end(n *node) {
 	if n.process == nil {
 		return
 	}
-	n.ending = true
+	n.exitExpected = true
 	c.record.ended(n, true)
 	n.process.link.stop()
 	c.await(n)
@@ -392,8 +392,8 @@ func (c *cluster) clear() {
 	c.publishNames()
 	c.disks, c.roster.finished = nodedisk.Options{}, false
 	c.record.continued()
-	c.choices.cleared++
-	c.reference = c.roster.muted
+	c.choices.earlierClusters++
+	c.reference = c.roster.hidesGuests
 }
 
 // stop ends all processes.

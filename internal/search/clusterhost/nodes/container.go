@@ -41,9 +41,10 @@ func (l *LocalRun) refuse(what dockerapi.Refusal, at time.Duration) {
 
 func (r *Run) hasDocker() bool { return r.Local != nil && r.Local.images != nil }
 
-// isSpared reports whether a node gets no faults because the test is setting it up, has paused it, or is stopping it.
-func (n *node) isSpared() bool {
-	return n.container != nil && (n.container.inSetup || n.container.stopping || n.frozen)
+// isExemptFromFaults reports whether a node gets no faults because the test is setting it up, has paused it, or is
+// stopping it.
+func (n *node) isExemptFromFaults() bool {
+	return n.container != nil && (n.container.inSetup || n.container.stopping || n.pausedByTest)
 }
 
 // noteRequest ends the setup phase of a container at its first real query; logins and migrations do not count. Faults

@@ -24,8 +24,8 @@ import (
 // shrinking and replaying rely on. No process runs here, so the contract leaves out crashes, which end a process.
 
 const (
-	faultsLast = 20 * time.Second       // for how long faults are injected
-	lookEvery  = 500 * time.Millisecond // the interval between two snapshots of the faults
+	faultsLast       = 20 * time.Second       // for how long faults are injected
+	snapshotInterval = 500 * time.Millisecond // the interval between two snapshots of the faults
 )
 
 // plannedFault is a fault that has begun.
@@ -60,8 +60,8 @@ func forEachPlanner(t *testing.T, test func(t *testing.T, run planner)) {
 	})
 }
 
-// sharedKinds returns the kinds of faults that both planners have, except crashes.
-func sharedKinds() []sim.FaultKind {
+// commonFaultKinds returns the kinds of faults that both planners have, except crashes.
+func commonFaultKinds() []sim.FaultKind {
 	return []sim.FaultKind{
 		sim.FaultPartition, sim.FaultPause, sim.FaultWallSkew, sim.FaultFullDisk,
 		sim.FaultCut, sim.FaultSlowLink, sim.FaultSlowDisk, sim.FaultFailingDisk,
@@ -85,10 +85,10 @@ func planInCluster(t require.TestingT, c *rig, kinds []sim.FaultKind) (p plan) {
 		names = append(names, kind.String())
 	}
 	require.NoError(t, c.injector.disturb(names))
-	for at := lookEvery; at < faultsLast; at += lookEvery {
+	for at := snapshotInterval; at < faultsLast; at += snapshotInterval {
 		c.clock.After(at, func() { p.during = append(p.during, lookAtCluster(c)) })
 	}
-	c.clock.After(faultsLast, c.injector.calm)
+	c.clock.After(faultsLast, c.injector.endFaults)
 	advance(c, faultsLast+time.Second)
 	p.after = lookAtCluster(c)
 	advance(c, time.Hour)
@@ -130,7 +130,7 @@ func planInWorld(t require.TestingT, kinds []sim.FaultKind, chooser choice.Choos
 		require.NoError(t, w.SetLink(name, names[(i+1)%len(names)], sim.LinkConfig{}))
 	}
 	require.NoError(t, w.Inject(faults))
-	for at := lookEvery; at < faultsLast; at += lookEvery {
+	for at := snapshotInterval; at < faultsLast; at += snapshotInterval {
 		w.After(at, "look", func() { p.during = append(p.during, lookAtWorld(w, envs)) })
 	}
 	w.After(faultsLast+time.Second, "look", func() { p.after = lookAtWorld(w, envs) })
@@ -160,14 +160,14 @@ func lookAtWorld(w *sim.World, envs map[string]core.Env) (l look) {
 }
 
 func drawKinds(t *rapid.T) []sim.FaultKind {
-	return rapid.SliceOfNDistinct(rapid.SampledFrom(sharedKinds()), 2, 4, rapid.ID).Draw(t, "kinds")
+	return rapid.SliceOfNDistinct(rapid.SampledFrom(commonFaultKinds()), 2, 4, rapid.ID).Draw(t, "kinds")
 }
 
 // Only the requested kinds of faults begin, only in the requested time, and all are over afterwards. The recorded
 // choices give the same run, and the default choices give no fault.
 func TestPlannerContractFaultsFollowFromChoicesAndEnd(t *testing.T) {
 	forEachPlanner(t, func(t *testing.T, run planner) {
-		require.Empty(t, run(t, sharedKinds(), choice.NewReplayer(nil, nil)).faults)
+		require.Empty(t, run(t, commonFaultKinds(), choice.NewReplayer(nil, nil)).faults)
 		rapid.Check(t, func(t *rapid.T) {
 			kinds, recorder := drawKinds(t), choice.NewRecorder(choice.NewSeeded(rapid.Uint64().Draw(t, "seed")))
 			p := run(t, kinds, recorder)
@@ -217,7 +217,7 @@ func TestPlannerContractASearchMeetsEveryKindAndStrength(t *testing.T) {
 	forEachPlanner(t, func(t *testing.T, run planner) {
 		runs, skews, paused, cutOff := map[string]int{}, map[time.Duration]bool{}, false, false
 		for seed := range uint64(seeds) {
-			p := run(t, sharedKinds(), choice.NewSeeded(seed))
+			p := run(t, commonFaultKinds(), choice.NewSeeded(seed))
 			kinds := map[string]bool{}
 			for _, fault := range p.faults {
 				kinds[fault.kind] = true
@@ -232,11 +232,11 @@ func TestPlannerContractASearchMeetsEveryKindAndStrength(t *testing.T) {
 				}
 			}
 		}
-		for _, kind := range sharedKinds() {
+		for _, kind := range commonFaultKinds() {
 			require.InDelta(t, seeds/2, runs[kind.String()], seeds/4, "runs with %v", kind)
 		}
 		require.True(t, paused && cutOff)
-		for _, skew := range wrongClocks {
+		for _, skew := range clockSkews {
 			require.True(t, skews[skew] || skews[-skew], "no clock is wrong by %v", skew)
 		}
 	})

@@ -26,8 +26,8 @@ type controller struct {
 	docker   *docker           // nil until the test dials Docker
 }
 
-// converse receives a frame of a connection to the host.
-func (h *controller) converse(n *node, f frame) {
+// receiveFrame receives a frame of a connection to the host.
+func (h *controller) receiveFrame(n *node, f frame) {
 	send := func(kind uint64, data []byte) {
 		if at := h.c.clock.Now + int64(h.c.net.MinLatency); n.process != nil {
 			h.c.net.Arrive(n.Endpoint, frame{Kind: kind, At: at, Conn: f.Conn, Peer: hostAddress, Data: data})
@@ -66,7 +66,7 @@ func (h *controller) serve(line []byte, respond func(control.Reply)) {
 	}
 	h.c.starts.noteRequest(r)
 	if n := h.c.roster.named(r.Node); r.Action == control.Wait && n != nil && n.process != nil {
-		n.waiting = append(n.waiting, respond)
+		n.exitWaiters = append(n.exitWaiters, respond)
 		return
 	}
 	if r.Action == control.NextAction {
@@ -79,7 +79,7 @@ func (h *controller) serve(line []byte, respond func(control.Reply)) {
 		}
 	}
 	h.c.record.requested(r)
-	reply, err := h.act(r)
+	reply, err := h.handleRequest(r)
 	if r.Action == control.Calm {
 		h.c.injector.replyWhenRestarted(respond)
 		return
@@ -90,8 +90,8 @@ func (h *controller) serve(line []byte, respond func(control.Reply)) {
 	respond(reply)
 }
 
-// act does what a test asks for.
-func (h *controller) act(r control.Request) (reply control.Reply, err error) {
+// handleRequest does what a test asks for.
+func (h *controller) handleRequest(r control.Request) (reply control.Reply, err error) {
 	if r.Guest != nil {
 		return h.actOnGuest(r)
 	}
@@ -128,7 +128,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 	case control.DrawLength:
 		reply.Delayed = h.c.injector.drawLength(r, h.c.starts.isHolding())
 	case control.EndShortWorkload:
-		h.c.run.noteShort(true)
+		h.c.run.noteShortWorkload(true)
 	case control.IsBaseline:
 		// Absent means "no": the run is not a baseline, because it has a seed or a fault.
 		return control.Reply{Absent: h.c.run.Test.Seed != 0 || h.c.injector.injected}, nil
@@ -141,7 +141,7 @@ func (h *controller) act(r control.Request) (reply control.Reply, err error) {
 	case control.EndSlowReplies:
 		return h.c.delays.endSlowReplies(), nil
 	case control.Calm:
-		h.c.injector.calm()
+		h.c.injector.endFaults()
 		h.c.injector.requireShutdowns(r.By)
 	case control.Disks:
 		h.c.disks = nodedisk.Options{Strict: r.Disk.Strict, Sector: r.Disk.Sector}
@@ -192,10 +192,10 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 	case control.RestartOnExit:
 		n.policy = &restartPolicy{codes: r.Codes}
 	case control.PowerOff:
-		n.ending = true // This also keeps a program that waits for its restart from starting.
+		n.exitExpected = true // This also keeps a program that waits for its restart from starting.
 		h.c.cutPower(n)
 	case control.Kill:
-		n.ending = true
+		n.exitExpected = true
 		h.c.end(n)
 	case control.Restart:
 		if runs {
@@ -222,8 +222,8 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 		// A signal makes the exit of the process expected (ending). The exit is only "excused" if it is expected
 		// because of a signal that does not ask the process to stop, such as SIGHUP.
 		if n.policy == nil && runs || asksToStop(syscall.Signal(r.Signal)) {
-			n.excused = (n.excused || !n.ending) && !asksToStop(syscall.Signal(r.Signal))
-			n.ending = true
+			n.excused = (n.excused || !n.exitExpected) && !asksToStop(syscall.Signal(r.Signal))
+			n.exitExpected = true
 		}
 		if runs {
 			h.c.net.Arrive(n.Endpoint, frame{Kind: shm.FrameSignal, At: h.c.clock.Now, Port: uint64(r.Signal)})
@@ -274,7 +274,7 @@ func (c *cluster) start(r control.Request) error {
 		c.injector.schedulePowerCut(n)
 	}
 	// r.Ends says that the program is expected to end by itself.
-	if n.life > 0 || r.Ends || !c.starts.hold(n) {
+	if n.incarnation > 0 || r.Ends || !c.starts.postpone(n) {
 		c.restart(n)
 	}
 	return nil

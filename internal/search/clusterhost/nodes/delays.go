@@ -114,8 +114,8 @@ func (s *commitState) shape() uint8 {
 
 // mayDelayCommit reports whether the commit of the next request on a connection may be slow.
 func (dl *delays) mayDelayCommit(s *commitState) bool {
-	return s.SlowCommits && !s.inBlock && !dl.run.hasSecondModel() && !dl.roster.finished &&
-		(!dl.roster.muted || dl.concurrent)
+	return s.SlowCommits && !s.inBlock && !dl.run.hasModelUpToSecond() && !dl.roster.finished &&
+		(!dl.roster.hidesGuests || dl.concurrent)
 }
 
 // drawCommitDelay lets the run decide how long a commit takes that begins at a moment. The first commit of each
@@ -126,11 +126,11 @@ func (dl *delays) drawCommitDelay(server, client *node, s *commitState, at int64
 	// While a check repeats requests many times, it mutes the cluster: reports leave out the traffic of guests
 	// (control.Mute). Each repetition needs the same chance of a slow commit, so do not lower the probability for later
 	// commits.
-	if dl.roster.muted {
+	if dl.roster.hidesGuests {
 		weights[0] = 4
 	}
 	// Tests that expect a server on localhost assume that it is idle, so use only the short delay.
-	if dl.run.hasLocal(dl.roster.test) {
+	if dl.run.hasLocalServers(dl.roster.test) {
 		weights = []uint32{weights[0], 4}
 	}
 	delay := dl.draw(stream, weights, commitDelays[:])
@@ -151,7 +151,7 @@ var threadDelayTimes = [...]time.Duration{100 * time.Microsecond, 2 * time.Milli
 // drawThreadDelay draws the delay of a thread before a system call; class names the kind of that call. A quarter of the
 // node's first calls are delayed, and later calls less and less often.
 func (dl *delays) drawThreadDelay(n *node, class fmt.Stringer, task int32, at int64) time.Duration {
-	if dl.roster.finished || dl.roster.muted {
+	if dl.roster.finished || dl.roster.hidesGuests {
 		return 0
 	}
 	const frequent = 16 // the number of calls after which delays become rarer by one step

@@ -25,7 +25,7 @@ var deployedDelays = overlay.Strategy{Every: 1000, Ranked: 16}
 // A search would run each test at least four times. This test runs each only once, with faults and delays.
 func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
 	need.Compiler(t)
-	forEachTest(t, deployed, func(t *testing.T, run Run, name string) {
+	forEachTest(t, deployedFolder, func(t *testing.T, run Run, name string) {
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
 		require.True(t, result.Passed, "%s\nto search it, and have its failure explained: "+
@@ -49,7 +49,7 @@ const (
 func TestVariedPlansOnSimulatedMachines(t *testing.T) {
 	need.Full(t)
 	need.Compiler(t)
-	run, base := built(t, deployed, variedPlanTest), uint64(rand.Uint32())
+	run, base := buildTestRun(t, deployedFolder, variedPlanTest), uint64(rand.Uint32())
 	for seed := base; seed < base+variedPlans; seed++ {
 		t.Run(fmt.Sprint(seed-base), func(t *testing.T) {
 			t.Parallel()
@@ -65,13 +65,13 @@ func TestVariedPlansOnSimulatedMachines(t *testing.T) {
 
 func TestNodesSeeEachOtherAsOnLinux(t *testing.T) {
 	need.Compiler(t)
-	forEachTest(t, "testdata/network", func(t *testing.T, run Run, _ string) { passes(t, run) })
+	forEachTest(t, "testdata/network", func(t *testing.T, run Run, _ string) { requirePasses(t, run) })
 }
 
 func TestAGoroutineThatWaitsForANodeIsNotALeak(t *testing.T) {
 	need.Compiler(t)
 	for name, want := range map[string]int{"TestARequestOutlastsTheTest": 0, "TestNodesStopWithTheTest": 1} {
-		run := built(t, "testdata/network", name)
+		run := buildTestRun(t, "testdata/network", name)
 		run.Chooser, run.JudgesLeaks = choice.NewSeeded(deployedSeed), true
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)
@@ -82,7 +82,7 @@ func TestAGoroutineThatWaitsForANodeIsNotALeak(t *testing.T) {
 
 // forEachTest calls f with a run of each test of a package, with faults and delays.
 func forEachTest(t *testing.T, folder string, f func(t *testing.T, run Run, name string)) {
-	all := built(t, folder, "")
+	all := buildTestRun(t, folder, "")
 	listed, err := exec.CommandContext(t.Context(), all.Test.Binary, "-test.list", "^Test").Output()
 	require.NoError(t, err)
 	require.NotEmpty(t, listed)

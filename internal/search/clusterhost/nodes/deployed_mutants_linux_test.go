@@ -18,7 +18,7 @@ import (
 // scripted scenario with an expected result. It must be caught by a general rule that checks every run (which prints
 // "broken: "), and not by that expected result.
 func TestPlansCatchTheirMutants(t *testing.T) {
-	paths, err := filepath.Glob(filepath.Join(deployed, "testdata", "mutants", "*.txtar"))
+	paths, err := filepath.Glob(filepath.Join(deployedFolder, "testdata", "mutants", "*.txtar"))
 	require.NoError(t, err)
 	require.NotEmpty(t, paths)
 	for _, path := range paths {
@@ -32,7 +32,7 @@ func TestPlansCatchTheirMutants(t *testing.T) {
 			need.Full(t)
 			need.Compiler(t)
 			t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -overlay="+mutated)
-			run := built(t, deployed, mutant.Test.Name)
+			run := buildTestRun(t, deployedFolder, mutant.Test.Name)
 			run.Chooser = choice.NewSeeded(deployedSeed)
 			result, err := run.Start(t.Context())
 			require.NoError(t, err)

@@ -50,7 +50,7 @@ func TestADroppedLockIsADataRace(t *testing.T) {
 
 // searchForRaces runs observedTest with faults and delays, and returns the first run that fails.
 func searchForRaces(t *testing.T, seeds uint64) (result overlay.Result, failed bool) {
-	run := built(t, deployed, observedTest)
+	run := buildTestRun(t, deployedFolder, observedTest)
 	// Compiling takes most of the time. So only the nodes get the detector, and only the standard library, which other
 	// tests share, is optimized.
 	run.Programs.Flags = []string{"-race"}
@@ -64,10 +64,10 @@ func searchForRaces(t *testing.T, seeds uint64) (result overlay.Result, failed b
 		// One in 30 points has a delay, and every second goroutine, on average, has a scheduling priority.
 		run.Test.DelaySeed, run.Test.Strategy = seed, overlay.Strategy{Every: 30, Ranked: 2}
 		var err error
-		used := measure(t, func() { result, err = run.Start(t.Context()) })
+		used := measureCPU(t, func() { result, err = run.Start(t.Context()) })
 		require.NoError(t, err)
 		t.Logf("seed %d: %d faults, %v of virtual time, %v of CPU time",
-			seed, len(result.Faults), result.Virtual, used.all())
+			seed, len(result.Faults), result.Virtual, used.totalCPU())
 		if !result.Passed {
 			return result, true
 		}

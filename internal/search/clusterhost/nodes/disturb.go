@@ -38,15 +38,15 @@ type injector struct {
 	record   *record
 	machines machines
 
-	disturbed  *disturbance          // nil while no faults are asked for
-	injected   bool                  // whether a disturbance has begun a fault
-	calming    []func(control.Reply) // the calls of Calm that wait for a graceful restart
-	supervisor supervisor            // restarts programs that exit because faults have disturbed their first start
-	limit      faultLimit            // bounds the number of servers that have faults at a time
-	operator   operator              // performs the test's administrative actions, such as taking a snapshot
-	pace       pace                  // spreads the faults over a workload whose length is known
-	holder     holder                // has the holds: goroutines that stand still while a fault begins
-	livelock   livelock              // detects servers that keep exchanging messages at a high rate
+	faultPlan    *disturbance          // nil while no faults are asked for
+	injected     bool                  // whether a disturbance has begun a fault
+	pendingCalms []func(control.Reply) // the calls of Calm that wait for a graceful restart
+	supervisor   supervisor            // restarts programs that exit because faults have disturbed their first start
+	limit        faultLimit            // bounds the number of servers that have faults at a time
+	operator     operator              // performs the test's administrative actions, such as taking a snapshot
+	pace         pace                  // spreads the faults over a workload whose length is known
+	holder       holder                // has the holds: goroutines that stand still while a fault begins
+	livelock     livelock              // detects servers that keep exchanging messages at a high rate
 }
 
 // machines is what faults can do to the process of a node.
@@ -77,20 +77,20 @@ type disturbance struct {
 	holds      bool // holds says that the test has asked for holds as a kind of fault.
 	ofWorkload bool // ofWorkload says that a built-in workload of sim/cluster has asked for the faults.
 
-	waitsOutOutages bool  // see isWaiting
+	waitsOutOutages bool  // see waitsForOutage
 	written         int64 // written is when the latest write of the workload succeeded, or the faults began.
 }
 
 const (
-	firstSlot  = 10 * time.Millisecond
-	maxSlot    = 10 * time.Second
-	moments    = 16      // An episode begins at one of these moments of its slot.
-	places     = 1 << 16 // the number of values of episode.where
-	strengths  = 4
-	lengths    = 8                      // Each length of an episode is twice the previous length.
-	shortest   = 100 * time.Millisecond // the shortest length of an episode
-	sides      = 4                      // the number of values of episode.side
-	operations = 16                     // The power may fail at one of the next operations.
+	firstSlot       = 10 * time.Millisecond
+	maxSlot         = 10 * time.Second
+	moments         = 16      // An episode begins at one of these moments of its slot.
+	placeCount      = 1 << 16 // the number of values of episode.nodeChoice
+	strengths       = 4
+	episodeLengths  = 8                      // Each length of an episode is twice the previous length.
+	shortestEpisode = 100 * time.Millisecond // the shortest length of an episode
+	sides           = 4                      // the number of values of episode.side
+	operations      = 16                     // The power may fail at one of the next operations.
 
 	// These are the documented bounds of slow links and slow disks. They also hold while episodes overlap.
 	maxLinkDelay = 100 * time.Millisecond
@@ -106,21 +106,21 @@ var (
 		time.Millisecond, 5 * time.Millisecond, 20 * time.Millisecond, maxLinkDelay,
 	}
 	failingDisks = [strengths]int{1, 10, 50, 200} // errors per thousand operations.
-	wrongClocks  = [strengths]time.Duration{
+	clockSkews   = [strengths]time.Duration{
 		10 * time.Millisecond, 100 * time.Millisecond, time.Second, 30 * time.Second,
 	}
 )
 
 // episode is a fault that was drawn.
 type episode struct {
-	kind     string
-	fault    *overlay.Fault // fault is the episode's entry in the result, once the episode has begun.
-	when     time.Duration  // when is the episode's start, from the beginning of its slot.
-	lasts    time.Duration
-	where    int // where selects the affected nodes.
-	focus    int // focus, unless 0, selects a single node (from 1) in place of where.
-	side     int // side selects the direction of the fault.
-	strength int
+	kind       string
+	fault      *overlay.Fault // fault is the episode's entry in the result, once the episode has begun.
+	when       time.Duration  // when is the episode's start, from the beginning of its slot.
+	lasts      time.Duration
+	nodeChoice int // nodeChoice selects the affected nodes.
+	focus      int // focus, unless 0, selects a single node (from 1) in place of where.
+	side       int // side selects the direction of the fault.
+	strength   int
 	// operation is the number of the operation of the program at which the power fails, from the beginning of the
 	// episode. 0: it fails at once.
 	operation int
@@ -158,11 +158,11 @@ func (in *injector) disturb(names []string) error {
 			return fmt.Errorf("the fault %q: %w", name, errNotRealistic)
 		}
 	}
-	if in.disturbed != nil {
+	if in.faultPlan != nil {
 		return errors.New("the cluster is disturbed already: use Calm first")
 	}
 	d := &disturbance{undo: map[*overlay.Fault]func(){}, count: map[*overlay.Fault]func(){}}
-	in.disturbed, d.kinds = d, slices.DeleteFunc(slices.Clone(names), isReplyKind)
+	in.faultPlan, d.kinds = d, slices.DeleteFunc(slices.Clone(names), isReplyKind)
 	for _, name := range names {
 		if len(names) > 1 && in.choices.choose(choice.Config, "disturb/"+name+"/on", 2) == 0 {
 			continue
@@ -172,7 +172,7 @@ func (in *injector) disturb(names []string) error {
 	drawn := slices.DeleteFunc(slices.Clone(d.on), isReplyKind)
 	in.drawPace(drawn)
 	for _, kind := range drawn {
-		if in.pace.slot == 0 || in.supervisor.covers(in.clock.Now) { // Short slots can hit a program's first start.
+		if in.pace.slot == 0 || in.supervisor.supervises(in.clock.Now) { // Short slots can hit a program's first start.
 			in.slot(d, kind, firstSlot)
 		} else {
 			in.slot(d, kind, in.pace.slotOf(kind))
@@ -190,31 +190,31 @@ func (in *injector) disturbNodes(r control.Request) (control.Reply, error) {
 	if err := in.disturb(without(r.Faults, []string{HoldKind})); err != nil { // Holds have no episodes.
 		return control.Reply{}, err
 	}
-	in.record.note(world, trace.World, "faults may begin: "+strings.Join(r.Faults, ", "))
-	in.disturbed.chosen, in.disturbed.ofWorkload = chosen, r.Action != control.Disturb
+	in.record.note(worldLane, trace.World, "faults may begin: "+strings.Join(r.Faults, ", "))
+	in.faultPlan.chosen, in.faultPlan.ofWorkload = chosen, r.Action != control.Disturb
 	in.livelock = livelock{}
 	if slices.Contains(r.Faults, HoldKind) {
 		in.beginHolds()
-		return in.drawWaiting(in.disturbed), nil
+		return in.drawOutageWait(in.faultPlan), nil
 	}
 	return control.Reply{}, nil
 }
 
-// calm ends all faults, and starts the nodes whose programs do not run. A program that is shutting down keeps its grace
-// period; see replyWhenRestarted.
-func (in *injector) calm() {
-	if in.disturbed == nil {
+// endFaults ends all faults, and starts the nodes whose programs do not run. A program that is shutting down keeps its
+// grace period; see replyWhenRestarted.
+func (in *injector) endFaults() {
+	if in.faultPlan == nil {
 		return
 	}
-	in.disturbed.ended = true
+	in.faultPlan.ended = true
 	in.endHolds()
 	in.supervisor.faultsEnd(in.clock.Now)
 	for _, fault := range in.outcome.faults {
-		if undo := in.disturbed.undo[fault]; undo != nil {
+		if undo := in.faultPlan.undo[fault]; undo != nil {
 			undo()
 		}
 	}
-	in.disturbed, in.limit, in.pace = nil, faultLimit{}, pace{}
+	in.faultPlan, in.limit, in.pace = nil, faultLimit{}, pace{}
 	in.operator.wake(control.Reply{Absent: true})
 	for _, n := range in.roster.servers() {
 		in.machines.restart(n)
@@ -226,15 +226,15 @@ func (in *injector) calm() {
 func (in *injector) stop() {
 	in.limit, in.pace = faultLimit{}, pace{}
 	in.operator.wake(control.Reply{Absent: true})
-	if in.disturbed == nil {
+	if in.faultPlan == nil {
 		return
 	}
 	in.endHolds()
-	for _, count := range in.disturbed.count {
+	for _, count := range in.faultPlan.count {
 		count()
 	}
 	in.supervisor.faultsEnd(in.clock.Now)
-	in.disturbed.ended, in.disturbed = true, nil
+	in.faultPlan.ended, in.faultPlan = true, nil
 }
 
 // slot draws what happens in the next slot of a kind.
@@ -243,7 +243,7 @@ func (in *injector) slot(d *disturbance, kind string, length time.Duration) {
 		return
 	}
 	if e := in.drawEpisode(kind, length); e != nil {
-		in.record.drawn(e, "disturb/"+kind+"/")
+		in.record.addDrawnEpisode(e, "disturb/"+kind+"/")
 		in.clock.After(e.when, func() { in.begin(d, e) })
 	}
 	in.clock.After(length, func() { in.slot(d, kind, min(2*length, cmp.Or(in.pace.slotOf(kind), maxSlot))) })
@@ -266,8 +266,8 @@ func (in *injector) drawEpisode(kind string, slot time.Duration) *episode {
 	}
 	e := &episode{
 		kind: kind, when: slot * time.Duration(draw("when", moments)) / moments,
-		lasts: shortest << draw("length", lengths),
-		where: draw("where", places), side: draw("side", sides), strength: draw("strength", strengths),
+		lasts:      shortestEpisode << draw("length", episodeLengths),
+		nodeChoice: draw("where", placeCount), side: draw("side", sides), strength: draw("strength", strengths),
 	}
 	e.drawVariant(draw)
 	if slot == in.pace.slotOf(kind) {
@@ -290,7 +290,7 @@ func (e *episode) drawVariant(draw func(what string, alternatives int) int) {
 	case PowerCut:
 		e.operation = draw("operation", operations)
 	case sim.FaultPartition.String():
-		e.shape = draw("shape", shapes)
+		e.shape = draw("shape", shapeCount)
 	case gracefulRestart:
 		e.shape = draw("shape", restartShapes)
 	}
@@ -307,7 +307,7 @@ func DrawsFault(c choice.Choice) bool {
 }
 
 func (in *injector) begin(d *disturbance, e *episode) {
-	if d.ended || d.isWaiting(in.clock.Now) {
+	if d.ended || d.waitsForOutage(in.clock.Now) {
 		return
 	}
 	e.fault = in.addFault(e.kind, "")
@@ -333,7 +333,7 @@ func (in *injector) begin(d *disturbance, e *episode) {
 // countEffects makes the growth of a counter during an episode the number of its effects.
 func (in *injector) countEffects(e *episode, counter func() uint64) {
 	before := counter()
-	in.disturbed.count[e.fault] = func() { e.fault.Effects = counter() - before }
+	in.faultPlan.count[e.fault] = func() { e.fault.Effects = counter() - before }
 }
 
 // addFault adds a fault that begins now to the result of the run.
@@ -358,13 +358,13 @@ func (in *injector) apply(e *episode) (undo func()) {
 	if e.kind == sim.FaultPartition.String() {
 		return in.partition(e, servers)
 	}
-	n := servers[e.where%len(servers)]
+	n := servers[e.nodeChoice%len(servers)]
 	e.fault.Node = n.Name
 	if isAction(e.kind) {
 		in.operator.beginAction(e, n)
 		return nil
 	}
-	if n.process == nil || n.Paused || in.hidesHang(e, n) || !in.admit(e.lasts, n) {
+	if n.process == nil || n.Paused || in.wouldHideShutdownHang(e, n) || !in.admitFault(e.lasts, n) {
 		return nil
 	}
 	return nodeFaults[e.kind](in, e, n)
@@ -372,8 +372,8 @@ func (in *injector) apply(e *episode) (undo func()) {
 
 // targets returns the servers that may have faults.
 func (in *injector) targets() []*node {
-	chosen := in.disturbed.chosen
-	spared := func(n *node) bool { return n.isSpared() || len(chosen) > 0 && !slices.Contains(chosen, n) }
+	chosen := in.faultPlan.chosen
+	spared := func(n *node) bool { return n.isExemptFromFaults() || len(chosen) > 0 && !slices.Contains(chosen, n) }
 	return slices.DeleteFunc(in.roster.servers(), spared)
 }
 
@@ -383,7 +383,7 @@ func (in *injector) failPower(e *episode, n *node) func() {
 		in.machines.cutPower(n)
 	} else {
 		n.disk.CutPower(uint64(e.operation), e.side%2 == 1)
-		current := in.disturbed
+		current := in.faultPlan
 		in.clock.After(e.lasts/2, func() {
 			if !current.ended && e.fault.Effects == 0 { // the program has not come to that operation
 				in.machines.cutPower(n)
@@ -412,7 +412,7 @@ func (in *injector) pause(e *episode, n *node) func() {
 }
 
 func (in *injector) skewClock(e *episode, n *node) func() {
-	by, direction := wrongClocks[e.strength], "ahead"
+	by, direction := clockSkews[e.strength], "ahead"
 	if e.side%2 == 1 {
 		by, direction = -by, "behind"
 	}

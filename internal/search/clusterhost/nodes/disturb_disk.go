@@ -40,7 +40,7 @@ func (in *injector) setDiskFaults(n *node, cause *overlay.Fault, faults nodedisk
 		delete(n.diskFaults, cause)
 	}
 	// Failure files of the first two versions of the simulated machine were recorded without a bound on the delay.
-	if in.run.hasSecondModel() {
+	if in.run.hasModelUpToSecond() {
 		return n.disk.SetFaults(n.diskFaults.combined())
 	}
 	return n.disk.SetFaults(n.diskFaults.bounded())

@@ -11,8 +11,8 @@ type faultLimit struct {
 	recovery time.Duration // A node still counts for this long after its fault.
 }
 
-// admit reports whether the limit allows a fault of the victims that begins now. If so, it counts them as faulty.
-func (in *injector) admit(lasts time.Duration, victims ...*node) bool {
+// admitFault reports whether the limit allows a fault of the victims that begins now. If so, it counts them as faulty.
+func (in *injector) admitFault(lasts time.Duration, victims ...*node) bool {
 	if in.limit.nodes == 0 {
 		return true
 	}
@@ -47,6 +47,6 @@ func (in *injector) countAsFaulty(n *node, lasts time.Duration) {
 // admitPartition reports whether a partition fits the limit. Only one of its sides has to count as faulty, because the
 // remaining nodes still reach each other.
 func (in *injector) admitPartition(lasts time.Duration, side, others []string) bool {
-	return in.admit(lasts, in.roster.allNamed(side)...) ||
-		len(others) > 0 && in.admit(lasts, in.roster.allNamed(others)...)
+	return in.admitFault(lasts, in.roster.allNamed(side)...) ||
+		len(others) > 0 && in.admitFault(lasts, in.roster.allNamed(others)...)
 }

@@ -27,9 +27,9 @@ func TestALimitOfOneNodeLeavesAMajority(t *testing.T) {
 		keepsMajority, paused, split := true, map[string]bool{}, false
 		for seed := range uint64(40) {
 			c, _, _ := threeServers(choice.NewSeeded(seed))
-			do(t, c, control.Request{Action: control.LimitFaults, Number: limit})
-			do(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"partition", "pause"}})
-			for at := time.Duration(0); at < faultsLast; at += shortest {
+			mustRequest(t, c, control.Request{Action: control.LimitFaults, Number: limit})
+			mustRequest(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"partition", "pause"}})
+			for at := time.Duration(0); at < faultsLast; at += shortestEpisode {
 				advance(c, at)
 				keepsMajority, split = keepsMajority && hasHealthyPair(c), split || lookAtCluster(c).cutOff
 				for _, n := range c.roster.servers() {
@@ -44,17 +44,17 @@ func TestALimitOfOneNodeLeavesAMajority(t *testing.T) {
 }
 
 func TestARollingRestartWaitsForTheRecoveryOfEachNode(t *testing.T) {
-	c := restarting(t, restartRolling)
+	c := newRestartingRig(t, restartRolling)
 	// By is the time that each node gets to recover.
-	do(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
+	mustRequest(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
 	advance(c, 20*time.Second)
-	require.False(t, c.injector.admit(0, c.roster.named("a")), "b is still shutting down")
+	require.False(t, c.injector.admitFault(0, c.roster.named("a")), "b is still shutting down")
 	c.injector.endShutdown(c.roster.named("b"))
 	advance(c, 25*time.Second)
 	require.Empty(t, shuttingDown(t, c))
 	advance(c, 26*time.Second)
 	require.Equal(t, "c", shuttingDown(t, c))
-	c.injector.calm() // ends all faults
+	c.injector.endFaults() // ends all faults
 	require.Zero(t, c.injector.limit, "a later disturbance has no limit")
 }
 
@@ -71,10 +71,10 @@ func TestTheOperatorPerformsOneActionAtATime(t *testing.T) {
 	}
 	next()
 	for range 2 {
-		c.injector.begin(c.injector.disturbed, &episode{kind: kind})
+		c.injector.begin(c.injector.faultPlan, &episode{kind: kind})
 	}
 	next("busy")
-	c.injector.calm()
+	c.injector.endFaults()
 	next()
 	// A reply with Absent tells the operator that no further action will come.
 	require.Equal(t, []control.Reply{{Node: "b", Output: []byte("snapshot")}, {Absent: true}, {Absent: true}}, replies)

@@ -26,7 +26,7 @@ func (in *injector) awaitAction(r control.Request, respond func(control.Reply)) 
 		latest.Text += fmt.Sprintf(", which fails: %.120q", r.Args[0])
 	}
 	in.operator = operator{respond: respond, servers: r.Nodes}
-	if in.disturbed == nil || len(r.Nodes) == 0 { // disturbed is nil while the test asks for no faults.
+	if in.faultPlan == nil || len(r.Nodes) == 0 { // disturbed is nil while the test asks for no faults.
 		in.operator.wake(control.Reply{Absent: true}) // There is no further action.
 	}
 }
@@ -37,7 +37,7 @@ func (o *operator) beginAction(e *episode, n *node) {
 		return
 	}
 	if !slices.Contains(o.servers, n.Name) {
-		e.fault.Node = o.servers[e.where%len(o.servers)]
+		e.fault.Node = o.servers[e.nodeChoice%len(o.servers)]
 	}
 	name := strings.TrimPrefix(e.kind, control.ActionPrefix)
 	e.fault.Text, e.fault.Effects, o.latest = fmt.Sprintf("the operator performs %q", name), 1, e.fault

@@ -13,16 +13,16 @@ import (
 // writes.
 
 const (
-	outageLabel = "workload/wait out outages" // the name of the choice that drawWaiting makes
+	outageLabel = "workload/wait out outages" // the name of the choice that drawOutageWait makes
 	// minOutage is the time without a successful write after which the servers count as unavailable. No client of a
 	// workload pauses for longer.
 	minOutage = 500 * time.Millisecond
 )
 
-// drawWaiting decides whether new faults are suspended during outages. The weight of that alternative is 0, except in
-// runs with holds, where BesideHolds raises it. If it is chosen, the reply asks the workload to report its successful
-// writes.
-func (in *injector) drawWaiting(d *disturbance) (reply control.Reply) {
+// drawOutageWait decides whether new faults are suspended during outages. The weight of that alternative is 0, except
+// in runs with holds, where WeightsForHolds raises it. If it is chosen, the reply asks the workload to report its
+// successful writes.
+func (in *injector) drawOutageWait(d *disturbance) (reply control.Reply) {
 	d.waitsOutOutages = d.ofWorkload && in.choices.weighted(choice.Config, outageLabel, []uint32{1, 0}) == 1
 	if d.waitsOutOutages {
 		d.written, reply.Output = in.clock.Now, []byte(control.Written)
@@ -32,12 +32,12 @@ func (in *injector) drawWaiting(d *disturbance) (reply control.Reply) {
 
 // noteWrite records the time of a successful write, which the workload reports with control.Written.
 func (in *injector) noteWrite() {
-	if in.disturbed != nil { // disturbed is the current request for faults.
-		in.disturbed.written = in.clock.Now
+	if in.faultPlan != nil { // disturbed is the current request for faults.
+		in.faultPlan.written = in.clock.Now
 	}
 }
 
-// isWaiting reports whether an outage currently prevents new faults, actions and holds.
-func (d *disturbance) isWaiting(now int64) bool {
+// waitsForOutage reports whether an outage currently prevents new faults, actions and holds.
+func (d *disturbance) waitsForOutage(now int64) bool {
 	return d.waitsOutOutages && now-d.written > int64(minOutage)
 }

@@ -54,12 +54,12 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 	if in.run.Short == nil {
 		return r.Max
 	}
-	in.run.noteShort(false)
+	in.run.noteShortWorkload(false)
 	return in.pace.length
 }
 
-// noteShort records in Run.Short whether a workload has ended before its maximum duration and has passed.
-func (r *Run) noteShort(hasPassed bool) {
+// noteShortWorkload records in Run.Short whether a workload has ended before its maximum duration and has passed.
+func (r *Run) noteShortWorkload(hasPassed bool) {
 	if r.Short != nil {
 		*r.Short = hasPassed
 	}
@@ -72,7 +72,7 @@ func (in *injector) drawPace(kinds []string) {
 		p.slot = slotSize(in.choices.weighted(choice.Config, slotLabel, slotWeights(p.length, faults)))
 		p.gap = gapOf(p.slot, faults)
 		if in.choices.choose(choice.Config, focusLabel, 2) == 1 {
-			p.focus = 1 + in.choices.choose(choice.Config, focusLabel+" node", places)
+			p.focus = 1 + in.choices.choose(choice.Config, focusLabel+" node", placeCount)
 		}
 	}
 }
@@ -122,9 +122,9 @@ func slotWeights(length time.Duration, kinds int) []uint32 {
 // episodeWeights returns the weights of the lengths of episodes. Frequent faults are mostly short, because a cluster
 // that is down all the time shows nothing. It returns nil if all lengths are equally likely.
 func (p pace) episodeWeights() (weights []uint32) {
-	for length := 0; length < lengths && p.slot > 0; length++ {
+	for length := 0; length < episodeLengths && p.slot > 0; length++ {
 		weights = append(weights, 1)
-		if shortest<<length <= 2*p.gap {
+		if shortestEpisode<<length <= 2*p.gap {
 			weights[length] = 3
 		}
 	}

@@ -19,8 +19,8 @@ func pacedFaults(
 	c, _, _ := threeServers(chooser)
 	c.run.Short = new(bool)
 	advance(c, 77*time.Millisecond)
-	length = do(t, c, control.Request{Action: control.DrawLength, Min: shortest, Max: 20 * time.Second}).Delayed
-	do(t, c, control.Request{Action: control.DisturbWorkload, Faults: kinds})
+	length = mustRequest(t, c, control.Request{Action: control.DrawLength, Min: shortest, Max: 20 * time.Second}).Delayed
+	mustRequest(t, c, control.Request{Action: control.DisturbWorkload, Faults: kinds})
 	advance(c, length)
 	begins = map[string][]time.Duration{}
 	for _, fault := range c.outcome.faults {
@@ -94,8 +94,8 @@ func TestSomeWorkloadsFocusTheirFaultsOnOneNode(t *testing.T) {
 	focused := map[string]int{}
 	for seed := range uint64(60) {
 		c, _, _ := threeServers(choice.NewSeeded(seed))
-		do(t, c, control.Request{Action: control.DrawLength, Min: 5 * time.Minute, Max: 5 * time.Minute})
-		do(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"cut"}})
+		mustRequest(t, c, control.Request{Action: control.DrawLength, Min: 5 * time.Minute, Max: 5 * time.Minute})
+		mustRequest(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"cut"}})
 		advance(c, 5*time.Minute)
 		hits, most := map[string]int{}, "none"
 		for _, fault := range c.outcome.faults {

@@ -22,7 +22,7 @@ const (
 	shapeBridge          // the servers are split in two, except for one server that reaches both sides
 	shapeFlapping        // a split comes and goes
 	shapeLossy           // some servers lose packets, also the packets of clients
-	shapes               // the number of shapes
+	shapeCount           // the number of shapes
 )
 
 // By the strength of a fault: how many packets per thousand a lossy link drops, as in package sim, and how many times a
@@ -44,14 +44,14 @@ func shapeOf(e *episode, servers []string, busiest string) *network.Partition {
 		}
 		return side
 	}
-	p := &network.Partition{Side: subset(1 + e.where%(1<<bits-1))}
+	p := &network.Partition{Side: subset(1 + e.nodeChoice%(1<<bits-1))}
 	if e.shape == shapeLossy {
-		p.Loss, p.Seed = lossyLinks[e.strength], uint64(e.where)
+		p.Loss, p.Seed = lossyLinks[e.strength], uint64(e.nodeChoice)
 	}
 	if e.shape == shapeCutOff || e.shape == shapeLossy || len(servers) == 1 {
 		return p
 	}
-	p.Side = subset(1 + e.where%(1<<bits-2)) // A side never has all servers.
+	p.Side = subset(1 + e.nodeChoice%(1<<bits-2)) // A side never has all servers.
 	if e.shape == shapeBusiest || e.side >= sides/2 {
 		p.Side = []string{busiest}
 	}
@@ -116,7 +116,7 @@ func (in *injector) split(r control.Request) error {
 			return fmt.Errorf("a node is on both sides, [%s] and [%s]", side, others)
 		}
 	}
-	in.record.note(world, trace.Fault, eventtext.Fault(eventtext.Partition, p.String()))
+	in.record.note(worldLane, trace.Fault, eventtext.Fault(eventtext.Partition, p.String()))
 	in.net.SetPartitions(append(in.net.Partitions(), p))
 	return nil
 }

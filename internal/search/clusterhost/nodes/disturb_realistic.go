@@ -34,12 +34,12 @@ func (c *cluster) actOnRealisticNetwork(r control.Request) error {
 	case !c.net.Realistic:
 		return errNotRealistic
 	case r.Action == control.SetAddresses:
-		c.record.note(world, trace.World, fmt.Sprintf("%s leads to [%s]", r.Node, strings.Join(r.Nodes, ", ")))
+		c.record.note(worldLane, trace.World, fmt.Sprintf("%s leads to [%s]", r.Node, strings.Join(r.Nodes, ", ")))
 		return c.roster.names.setAddresses(r.Node, r.Nodes)
 	case n == nil:
 		return fmt.Errorf("no node has the name %q", r.Node)
 	case r.Action == control.Vanish:
-		n.ending = true
+		n.exitExpected = true
 		c.vanish(n)
 		c.record.note(n.Name, trace.Fault, vanishText)
 	case r.Action == control.SetLookups, r.Action == control.FailLookups:
@@ -65,7 +65,7 @@ func (c *cluster) actOnRealisticNetwork(r control.Request) error {
 func (in *injector) blackHole(e *episode, n *node) func() {
 	var peers []*network.Endpoint
 	if conns := in.net.ConnsOf(n.Endpoint); len(conns) > 0 && e.side%2 == 1 {
-		peers = append(peers, conns[(e.where/len(in.targets())+e.strength)%len(conns)].Peer(n.Endpoint))
+		peers = append(peers, conns[(e.nodeChoice/len(in.targets())+e.strength)%len(conns)].Peer(n.Endpoint))
 	}
 	e.fault.Text, e.fault.Effects = describeBlackHole(peers), uint64(in.net.BlackHole(n.Endpoint, peers...))
 	return nil

@@ -37,7 +37,7 @@ func (in *injector) restartGracefully(e *episode, n *node) func() {
 	if !n.canShutDown() {
 		return nil
 	}
-	s := shutdown{disturbance: in.disturbed, downtime: e.lasts}
+	s := shutdown{disturbance: in.faultPlan, downtime: e.lasts}
 	if e.shape == restartRolling {
 		targets := in.targets()
 		first := slices.Index(targets, n)
@@ -65,7 +65,7 @@ func (n *node) stopSignal() (syscall.Signal, string) {
 func (in *injector) beginShutdown(n *node, s shutdown, fault *overlay.Fault) {
 	signal, name := n.stopSignal()
 	fault.Text, fault.Effects = fmt.Sprintf("it gets %s, and starts again %v after its exit", name, s.downtime), 1
-	s.began, n.ending, n.shutdown = in.clock.Now, true, &s
+	s.began, n.exitExpected, n.shutdown = in.clock.Now, true, &s
 	// The frame delivers the signal to the node. Its field Port carries the signal's number.
 	in.net.Arrive(n.Endpoint, frame{Kind: shm.FrameSignal, At: in.clock.Now, Port: uint64(signal)})
 	in.clock.After(gracePeriod, func() {
@@ -109,7 +109,7 @@ func (in *injector) requireShutdowns(within time.Duration) {
 
 // endShutdown plans the start of a program that has ended during a graceful restart, for whatever reason.
 func (in *injector) endShutdown(n *node) {
-	s, life := *n.shutdown, n.life // life identifies the process that has ended
+	s, life := *n.shutdown, n.incarnation // life identifies the process that has ended
 	n.shutdown = nil
 	// After a power cut, the signal may still be pending. It must not reach the next process.
 	n.Pending = slices.DeleteFunc(n.Pending, func(f frame) bool { return f.Kind == shm.FrameSignal })
@@ -121,7 +121,7 @@ func (in *injector) endShutdown(n *node) {
 		// The test's call of Calm, which ends all faults, has started the programs that were down. The test may have
 		// stopped them again since.
 		startedByCalm := s.disturbance.ended && s.downtime > 0
-		if n.life == life && !startedByCalm && !in.roster.finished {
+		if n.incarnation == life && !startedByCalm && !in.roster.finished {
 			in.machines.restart(n)
 		}
 		in.replyWhenRestarted()
@@ -136,7 +136,7 @@ func (in *injector) continueRolling(s shutdown) {
 		return
 	}
 	n := s.remaining[next]
-	if !in.admit(s.downtime, n) {
+	if !in.admitFault(s.downtime, n) {
 		in.clock.After(s.downtime, func() { in.continueRolling(s) })
 		return
 	}
@@ -150,12 +150,12 @@ func (in *injector) continueRolling(s shutdown) {
 // all faults and promises that all programs run. Killing a program before its grace period has ended would be a crash
 // that the test has not asked for.
 func (in *injector) replyWhenRestarted(calls ...func(control.Reply)) {
-	in.calming = append(in.calming, calls...)
+	in.pendingCalms = append(in.pendingCalms, calls...)
 	if slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.shutdown != nil }) {
 		return
 	}
-	for _, respond := range in.calming {
+	for _, respond := range in.pendingCalms {
 		respond(control.Reply{})
 	}
-	in.calming = nil
+	in.pendingCalms = nil
 }

@@ -147,7 +147,7 @@ func (d *docker) Create(name string, s dockerapi.Server) (address, log string, e
 	c.addGuest(n, g, r.Guest)
 	n.container = &container{program: r, onExit: func() { d.containerGone(n) }}
 	if len(c.run.Local.Faults) > 0 {
-		n.container.onReady = func(at int64) { c.clock.At(at, c.disturbLocal) }
+		n.container.onReady = func(at int64) { c.clock.At(at, c.startLocalFaults) }
 	}
 	a := n.Address
 	return netip.AddrFrom4([4]byte{byte(a >> 24), byte(a >> 16), byte(a >> 8), byte(a)}).String(), log, nil
@@ -202,7 +202,7 @@ func (d *docker) containerGone(n *node) {
 			c.clock.At(max(c.clock.Now, n.Ran)+int64(c.net.MinLatency), conn.end) // after the server's last frames
 		}
 	}
-	if !n.ending || n.container.stopping {
+	if !n.exitExpected || n.container.stopping {
 		code := n.code
 		if code < 0 {
 			code = killedCode
@@ -221,7 +221,7 @@ func (d *docker) exited(n *node, code int) {
 
 func (d *docker) Freeze(name string, frozen bool) {
 	n := d.c.roster.named(name)
-	n.frozen = frozen
+	n.pausedByTest = frozen
 	if !frozen {
 		n.resumed, n.next = d.c.clock.Now, max(n.next, d.c.clock.Now)
 	}

@@ -24,14 +24,14 @@ const measuredRuns = 20
 
 // The packages with the clusters that are measured.
 const (
-	raft     = "../../../../examples/raft"
-	deployed = "../../../dev/e2e/deployed"
-	shop     = "../../../../examples/shop"
-	starts   = "testdata/starts"
+	raft           = "../../../../examples/raft"
+	deployedFolder = "../../../dev/e2e/deployed"
+	shop           = "../../../../examples/shop"
+	starts         = "testdata/starts"
 )
 
-// built returns a run of a test without delays and without faults.
-func built(t *testing.T, folder, test string) Run {
+// buildTestRun returns a run of a test without delays and without faults.
+func buildTestRun(t *testing.T, folder, test string) Run {
 	t.Helper()
 	folder, err := filepath.Abs(folder)
 	require.NoError(t, err)
@@ -57,12 +57,12 @@ func built(t *testing.T, folder, test string) Run {
 func measured(t *testing.T, folder, test string) Run {
 	t.Helper()
 	need.Full(t)
-	run := built(t, folder, test)
-	passes(t, run)
+	run := buildTestRun(t, folder, test)
+	requirePasses(t, run)
 	return run
 }
 
-func passes(t *testing.T, run Run) overlay.Result {
+func requirePasses(t *testing.T, run Run) overlay.Result {
 	t.Helper()
 	result, err := run.Start(t.Context())
 	require.NoError(t, err)
@@ -75,22 +75,22 @@ func TestFiguresOfSpeed(t *testing.T) {
 	for _, c := range []struct{ name, folder, test string }{ // name is the number of nodes
 		{"1", starts, "TestOneServer"},
 		{"3", raft, "TestEntriesAreKept"},
-		{"12", deployed, "TestTwelveNodesLosePower"},
+		{"12", deployedFolder, "TestTwelveNodesLosePower"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			run := measured(t, c.folder, c.test)
 			var virtual time.Duration
-			used := measure(t, func() {
+			used := measureCPU(t, func() {
 				for seed := range uint64(measuredRuns) {
 					run.Chooser = choice.NewSeeded(seed + 1)
-					virtual += passes(t, run).Virtual
+					virtual += requirePasses(t, run).Virtual
 				}
 			})
 			t.Logf("runs of %v: %.0f virtual seconds a second, %.0f a second of processor time; %.0f runs a minute; "+
 				"the host has %.0f %% of the processor time",
 				(virtual / measuredRuns).Round(time.Second), virtual.Seconds()/used.real.Seconds(),
-				virtual.Seconds()/used.all().Seconds(), float64(measuredRuns)/used.real.Minutes(),
-				100*used.host.Seconds()/used.all().Seconds())
+				virtual.Seconds()/used.totalCPU().Seconds(), float64(measuredRuns)/used.real.Minutes(),
+				100*used.host.Seconds()/used.totalCPU().Seconds())
 		})
 	}
 }
@@ -104,13 +104,13 @@ func TestFiguresOfAStart(t *testing.T) {
 	typical := func(do func()) time.Duration {
 		var times []time.Duration
 		for range measuredRuns {
-			times = append(times, measure(t, do).all())
+			times = append(times, measureCPU(t, do).totalCPU())
 		}
 		return median(times)
 	}
 	withNodes := func(n int) time.Duration {
 		t.Setenv("NODES", fmt.Sprint(n))
-		return typical(func() { passes(t, run) })
+		return typical(func() { requirePasses(t, run) })
 	}
 	t.Logf("a node: %v; an ordinary process: %v", (withNodes(nodes)-withNodes(0))/nodes,
 		typical(func() { require.NoError(t, exec.CommandContext(t.Context(), ordinary, "-version").Run()) }))
@@ -128,8 +128,8 @@ func TestFiguresOfDatabases(t *testing.T) {
 		for i, test := range []string{"^TestFixedLostUpdate$", "^TestLargeSchema$"} {
 			run.Test.Test = test
 			for range block {
-				used := measure(t, func() { passes(t, run) })
-				all[i], host[i] = append(all[i], used.all()), append(host[i], used.host)
+				used := measureCPU(t, func() { requirePasses(t, run) })
+				all[i], host[i] = append(all[i], used.totalCPU()), append(host[i], used.host)
 			}
 		}
 	}
@@ -145,9 +145,9 @@ func median(times []time.Duration) time.Duration {
 // cost is the real time that something has taken, and the CPU time of this process and of its children.
 type cost struct{ real, host, nodes time.Duration }
 
-func (c cost) all() time.Duration { return c.host + c.nodes }
+func (c cost) totalCPU() time.Duration { return c.host + c.nodes }
 
-func measure(t *testing.T, do func()) cost {
+func measureCPU(t *testing.T, do func()) cost {
 	t.Helper()
 	used := func(who int) time.Duration {
 		var usage syscall.Rusage

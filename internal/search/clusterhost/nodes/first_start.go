@@ -40,8 +40,8 @@ type firstStart struct {
 	ended bool     // the start is over: the program has responded to the test, exited, or taken too long
 }
 
-// hold is called before the first start of a node's program, and reports whether the start is postponed.
-func (fs *firstStarts) hold(n *node) bool {
+// postpone is called before the first start of a node's program, and reports whether the start is postponed.
+func (fs *firstStarts) postpone(n *node) bool {
 	in := fs.injector
 	s := &firstStart{node: n, began: in.clock.Now}
 	s.Trigger = Trigger{Name: in.choices.label(n.Name) + " during its first start", Node: n.Name}
@@ -54,10 +54,10 @@ func (fs *firstStarts) hold(n *node) bool {
 		return false
 	}
 	s.fault = &episode{
-		kind: startKinds[ask("kind", len(startKinds), nil)], lasts: shortest << ask("length", lengths, nil),
+		kind: startKinds[ask("kind", len(startKinds), nil)], lasts: shortestEpisode << ask("length", episodeLengths, nil),
 		operation: 1 + ask("operation", maxStartOperations, nil), starting: n,
 	}
-	in.record.drawn(s.fault, aimLabel(s.Name))
+	in.record.addDrawnEpisode(s.fault, aimLabel(s.Name))
 	in.clock.After(maxHold, fs.release)
 	return true
 }
@@ -126,7 +126,7 @@ func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 	for _, s := range fs.unseen {
 		s.Kinds = slices.DeleteFunc(slices.Clone(startKinds), isForbidden)
 		switch {
-		case len(r.Nodes) > 0 && !slices.Contains(r.Nodes, s.Node), s.node.isSpared(), !s.node.isServer():
+		case len(r.Nodes) > 0 && !slices.Contains(r.Nodes, s.Node), s.node.isExemptFromFaults(), !s.node.isServer():
 		case s.fault != nil && slices.Contains(s.Kinds, s.fault.kind):
 			aimed = append(aimed, s.fault)
 		case in.clock.Now-s.began < int64(maxHold):
@@ -142,7 +142,7 @@ func (fs *firstStarts) disturb(r control.Request) (control.Reply, error) {
 		return reply, err
 	}
 	for _, e := range aimed {
-		in.begin(in.disturbed, e)
+		in.begin(in.faultPlan, e)
 	}
 	return reply, nil
 }
@@ -164,7 +164,7 @@ func (fs *firstStarts) triggers() (all []Trigger) {
 func (t Trigger) StartAims() (byKind [][]Aim) {
 	// A Form is the variant of a fault: its kind, its length and its disk operation.
 	var f Form
-	for f.Length < lengths-1 && shortest<<f.Length < 2*t.Left { // The episode must outlast the start.
+	for f.Length < episodeLengths-1 && shortestEpisode<<f.Length < 2*t.Left { // The episode must outlast the start.
 		f.Length++
 	}
 	for _, kind := range t.Kinds {
@@ -181,7 +181,7 @@ func (t Trigger) StartAims() (byKind [][]Aim) {
 // interruptStart begins an episode on a node whose program is about to start.
 func (in *injector) interruptStart(e *episode) (undo func()) {
 	n := e.starting
-	if !in.admit(e.lasts, n) {
+	if !in.admitFault(e.lasts, n) {
 		return nil
 	}
 	e.fault.Node, n.powerFault = n.Name, e.fault
@@ -200,7 +200,7 @@ func (in *injector) crashedAtOperation(n *node) bool {
 	fault.At, fault.Effects, n.powerFault = in.clock.Passed(), 1, nil
 	fault.Text, fault.Stack = "its process is killed in its first start, after", overlay.ParseStack(status.Stack)
 	n.disk.CutPower(0, false)
-	n.ending = true
+	n.exitExpected = true
 	in.record.ended(n, true)
 	return true
 }

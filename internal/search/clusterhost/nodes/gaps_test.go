@@ -16,7 +16,7 @@ import (
 func TestExitsAfterSIGHUPAndHandlerPanicsAreReportedAsNotChecked(t *testing.T) {
 	c, a, b := threeServers(nil)
 	for n, signal := range map[*node]syscall.Signal{a: syscall.SIGHUP, b: syscall.SIGTERM} {
-		_, err := c.controller.act(control.Request{Action: control.Signal, Node: n.Name, Signal: int(signal)})
+		_, err := c.controller.handleRequest(control.Request{Action: control.Signal, Node: n.Name, Signal: int(signal)})
 		require.NoError(t, err)
 		n.code = 1
 		c.outcome.noteExcusedExit(n)

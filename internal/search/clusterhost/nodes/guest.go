@@ -36,7 +36,7 @@ type guests struct {
 	callers map[uint64][]frame
 }
 
-func (gs *guests) noteCallers(f frame) {
+func (gs *guests) noteWriterStack(f frame) {
 	if gs.run.Test.Describe {
 		gs.callers[f.Conn] = append(gs.callers[f.Conn], f)
 	}

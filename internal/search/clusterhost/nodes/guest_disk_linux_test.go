@@ -30,7 +30,7 @@ func copyOfTestFolder(t *testing.T, folder, pattern string) string {
 func TestTheFilesOfGuests(t *testing.T) {
 	need.Postgres(t)
 	need.Redis(t)
-	all := built(t, "testdata/files", "")
+	all := buildTestRun(t, "testdata/files", "")
 	run := func(t *testing.T, name, folder string, chooser choice.Chooser) overlay.Result {
 		r := all
 		r.Test.Test, r.Test.Folder, r.Chooser = "^"+name+"$", folder, chooser

@@ -35,7 +35,7 @@ func (h *controller) actOnGuest(r control.Request) (reply control.Reply, err err
 	n := h.c.roster.named(r.Node)
 	switch {
 	case r.Action == control.Mute, r.Action == control.Unmute: // Mute leaves later SQL out of reports.
-		h.c.roster.muted = r.Action == control.Mute
+		h.c.roster.hidesGuests = r.Action == control.Mute
 	case n == nil:
 		err = fmt.Errorf("no node has the name %q", r.Node)
 	case r.Action == control.Start && n.process != nil:
@@ -69,7 +69,7 @@ func (c *cluster) startGuest(n *node, r control.Request) (err error) {
 	if err == nil {
 		g.program, err = g.server.Configure(g.folder, n.Name, r.Guest)
 	}
-	if err == nil && r.Guest.Kind == "" && c.run.hasLocal(n) {
+	if err == nil && r.Guest.Kind == "" && c.run.hasLocalServers(n) {
 		err = c.install(n, c.run.Local.sqliteFiles)
 	}
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *cluster) startGuest(n *node, r control.Request) (err error) {
 // addGuest gives a node its server, which does not run yet.
 func (c *cluster) addGuest(n *node, g *guestNode, r *control.Guest) {
 	g.result = &overlay.Guest{
-		Node: n.Name, Cluster: c.choices.cleared, Started: c.clock.Passed(), Program: g.program.Name,
+		Node: n.Name, Cluster: c.choices.earlierClusters, Started: c.clock.Passed(), Program: g.program.Name,
 		Version: g.program.Version, Protocol: string(r.Kind),
 	}
 	if c.record != nil {
@@ -109,7 +109,7 @@ func (gs *guests) snapshotOf(g *guestNode, r *control.Guest) (_ *guest.Snapshot,
 		return nil, fmt.Errorf("its primary %s runs no %s in this cluster", r.Primary, d.Name)
 	}
 	// SecondModel keeps the behavior of an earlier version of the simulated machine, to replay a stored failure.
-	reader := migrate.Reader{Folder: gs.run.testFolder(), SecondModel: gs.run.hasSecondModel()}
+	reader := migrate.Reader{Folder: gs.run.testFolder(), SecondModel: gs.run.hasModelUpToSecond()}
 	snapshot, err := g.server.Migrated(gs.ctx, g.args, reader, r.Migrations)
 	if err != nil || r.Function == "" {
 		return snapshot, err
@@ -118,8 +118,8 @@ func (gs *guests) snapshotOf(g *guestNode, r *control.Guest) (_ *guest.Snapshot,
 		g.args = g.server.WhileMigrating(g.args)
 		return snapshot, nil
 	}
-	key := fmt.Sprintln(gs.run.Test.Binary, r.Function, gs.run.hasSecondModel())
-	return guest.Derived(key, func(path string) error { return gs.runMigration(migration{r.Function, path}) })
+	key := fmt.Sprintln(gs.run.Test.Binary, r.Function, gs.run.hasModelUpToSecond())
+	return guest.CachedSnapshot(key, func(path string) error { return gs.runMigration(migration{r.Function, path}) })
 }
 
 // migration marks a run that exists only to call the test's migration function and save the resulting database. It is a
@@ -148,7 +148,7 @@ func (gs *guests) runMigration(m migration) error {
 	run := Run{
 		Test: overlay.Run{
 			Binary: t.Binary, Folder: t.Folder, Test: t.Test, Args: t.Args, Env: t.Env, Timeout: maxMigrationTime,
-			SecondModel: gs.run.hasSecondModel(), View: t.View, Writes: t.Writes,
+			SecondModel: gs.run.hasModelUpToSecond(), View: t.View, Writes: t.Writes,
 		},
 		Chooser: choice.NewReplayer(nil, nil), Programs: gs.run.Programs, Strategy: gs.run.Strategy,
 	}
@@ -205,7 +205,7 @@ func (c *cluster) launchGuest(n *node, p *process) (err error) {
 		Program: g.program, Args: slices.Concat(g.args, n.program.Args), Env: n.env, Folder: g.folder,
 		Output:  n.output,
 		Seed:    c.run.seedOf(n),
-		Address: uint32(n.Address), Life: int(n.life), Now: c.clock.Now, Skew: n.skew, Send: r.take,
+		Address: uint32(n.Address), Life: int(n.incarnation), Now: c.clock.Now, Skew: n.skew, Send: r.take,
 		NameOf: r.names(), Names: &p.memory.Value.Names,
 		Forwarded: c.run.forwardedOf(n), SQLite: c.run.hasSQLite() && n.program.Guest.Kind == "",
 		Commit: r.commitDelay, Shuffle: c.run.Test.Seed != 0,
@@ -221,7 +221,7 @@ func (c *cluster) launchGuest(n *node, p *process) (err error) {
 // forwardedOf returns the servers whose ports are forwarded to a guest's localhost. A guest that is itself a database
 // server gets no forwarded ports.
 func (r *Run) forwardedOf(n *node) (all []shm.LocalServer) {
-	if r.hasLocal(n) && n.program.Guest.Kind == "" {
+	if r.hasLocalServers(n) && n.program.Guest.Kind == "" {
 		for _, s := range r.Local.servers {
 			all = append(all, s.forwarded())
 		}

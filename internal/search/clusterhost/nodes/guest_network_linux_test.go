@@ -12,7 +12,7 @@ import (
 
 func TestTheNetworkOfGuests(t *testing.T) {
 	need.CC(t)
-	run := built(t, "testdata/guests", "")
+	run := buildTestRun(t, "testdata/guests", "")
 	run.Test.Folder = copyOfTestFolder(t, run.Test.Folder, "guests")
 	compile := exec.CommandContext(t.Context(), "cc", "-o", "peer", "source/peer.c")
 	compile.Dir = run.Test.Folder
@@ -29,7 +29,7 @@ func TestTheNetworkOfGuests(t *testing.T) {
 	for name := range strings.FieldsSeq(string(listed)) {
 		t.Run(name, func(t *testing.T) {
 			run.Test.Test = "^" + name + "$"
-			result := passes(t, run)
+			result := requirePasses(t, run)
 			require.Equal(t, notes[name], result.Notes)
 			if name == "TestLoopbackIsHiddenFromOtherNodes" {
 				require.Contains(t, strings.Join(result.Guests[0].Warnings, "\n"), "listens on port 80 of localhost")

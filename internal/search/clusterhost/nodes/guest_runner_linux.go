@@ -31,7 +31,7 @@ type guestRunner struct {
 	conns   map[uint64]*guestConn
 	planned []frame // the timeouts of unanswered dials, and the name server's late responses; sorted by time
 	outbox  []frame
-	granted bool // the host has allowed the next window to run
+	mayRun  bool // the host has allowed the next window to run
 	stopped bool
 	hash    uint64 // a hash of all that the server has sent, with the times
 }
@@ -55,30 +55,30 @@ const loopback = 127<<24 | 1
 // maxTraffic is how many bytes of the traffic of its guests a run keeps for a report.
 const maxTraffic = 64 << 20
 
-func (r *guestRunner) run()   { r.granted = true }
+func (r *guestRunner) run()   { r.mayRun = true }
 func (r *guestRunner) stop()  { r.stopped = true }
 func (r *guestRunner) close() {}
 
 // wait runs the window. The Go nodes run their windows meanwhile.
 func (r *guestRunner) wait() bool {
 	m, memory := r.machine, r.process.memory
-	if r.granted && !r.stopped {
+	if r.mayRun && !r.stopped {
 		r.runWindow()
 	}
-	r.granted = false
+	r.mayRun = false
 	err := errors.Join(m.Err(), r.flush())
 	if err == nil && !r.stopped && !m.Ended() {
 		memory.Value.Next = uint64(r.next())
 		return true
 	}
 	p := r.process
-	p.err, p.result = err, overlay.Result{Hash: choice.Mix(r.hash, m.Trace()), Order: r.hash, Sought: m.Sought()}
+	p.err, p.result = err, overlay.Result{Hash: choice.Mix(r.hash, m.Trace()), Order: r.hash, Sought: m.RefusedPorts()}
 	r.guest.Warnings = append(r.guest.Warnings, m.Warnings()...)
-	for _, what := range m.Refusals() {
+	for _, what := range m.RefusedAddresses() {
 		p.result.Notes = append(p.result.Notes,
 			fmt.Sprintf("refused %s from %s on node %s", what, r.guest.Program, r.node.Name))
 	}
-	if len(m.Refusals()) > 0 && r.node.container != nil {
+	if len(m.RefusedAddresses()) > 0 && r.node.container != nil {
 		r.guests.run.Local.refuse("a connection from a container to another server", 0)
 	}
 	p.command = m.Stop()
@@ -291,7 +291,7 @@ const maxSegment = 1 << 20
 func (r *guestRunner) record(conn *guestConn, s overlay.Segment) {
 	g := r.guests
 	bytes := &g.bytes
-	if g.roster.muted {
+	if g.roster.hidesGuests {
 		bytes, s.Stack = &g.mutedBytes, nil
 	}
 	hidden := r.guest.Protocol == "" || conn.client == nil || conn.client == dockerClient ||
@@ -300,7 +300,7 @@ func (r *guestRunner) record(conn *guestConn, s overlay.Segment) {
 		return
 	}
 	*bytes += len(s.Data)
-	s.Conn, s.Client, s.Muted = conn.id, conn.client.Name, g.roster.muted
+	s.Conn, s.Client, s.Muted = conn.id, conn.client.Name, g.roster.hidesGuests
 	r.guest.Traffic = append(r.guest.Traffic, s)
 }
 

@@ -84,7 +84,7 @@ type PlaceUse struct {
 type holder struct {
 	Trigger                  // for the search; its Places are nil until a test asks for holds
 	began     int64          // when a test first asked for holds
-	over      [MaxHolds]bool // which of Run.Holds have already taken place
+	holdsDone [MaxHolds]bool // which of Run.Holds have already taken place
 	restEnds  int64          // the earliest time of the next hold
 	grantStep uint64         // the latest step in which a node was allowed to hold
 }
@@ -92,11 +92,11 @@ type holder struct {
 // beginHolds is called when a disturbance with holds has chosen its nodes.
 func (in *injector) beginHolds() {
 	h := &in.holder
-	in.disturbed.holds = true
+	in.faultPlan.holds = true
 	if h.Places == nil {
 		h.Places, h.began = map[Place]PlaceUse{}, in.clock.Now
 	}
-	h.Kinds, h.OfWorkload = in.disturbed.kinds, in.disturbed.ofWorkload
+	h.Kinds, h.OfWorkload = in.faultPlan.kinds, in.faultPlan.ofWorkload
 	if h.OfWorkload {
 		in.livelock.began = in.clock.Now
 	}
@@ -104,11 +104,11 @@ func (in *injector) beginHolds() {
 
 // endHolds lets all goroutines continue. It is called when a disturbance ends.
 func (in *injector) endHolds() {
-	if !in.disturbed.holds {
+	if !in.faultPlan.holds {
 		return
 	}
 	for _, n := range in.roster.nodes {
-		in.collectPlaces(n)
+		in.collectPassCounts(n)
 	}
 	in.livelock.faultsEnd(in.clock.Now)                            // livelock watches the servers' message rate.
 	in.holder.Left = time.Duration(in.clock.Now - in.holder.began) // how long the holds were possible
@@ -120,7 +120,7 @@ func (in *injector) endHolds() {
 // allowHold tells a process, before it runs its next window of virtual time, from when it may hold a goroutine. places
 // is in the process's shared memory: Counts makes it count passes, and Until is when its last hold ends.
 func (in *injector) allowHold(n *node, places *shm.Places) {
-	if d := in.disturbed; d == nil || !d.holds || d.ended || n.program.Guest != nil || n.isTest() {
+	if d := in.faultPlan; d == nil || !d.holds || d.ended || n.program.Guest != nil || n.isTest() {
 		return
 	}
 	if !places.Counts {
@@ -131,7 +131,7 @@ func (in *injector) allowHold(n *node, places *shm.Places) {
 	}
 	places.NotBefore = math.MaxUint64
 	isLimited := in.limit.nodes > 0 // The nodes of a window run at the same time, so only one of them may hold then.
-	isPossible := len(in.run.Holds) > 0 && !in.disturbed.isWaiting(in.clock.Now) && in.withinLimit(n)
+	isPossible := len(in.run.Holds) > 0 && !in.faultPlan.waitsForOutage(in.clock.Now) && in.withinLimit(n)
 	if isPossible && in.isInFocus(n) && (!isLimited || in.holder.grantStep != in.clock.Step) {
 		places.NotBefore = max(uint64(in.holder.restEnds), places.Until+uint64(holdRest))
 		in.holder.grantStep = in.clock.Step
@@ -151,7 +151,7 @@ func (in *injector) planHolds(places *shm.Places) {
 	places.Counts, places.Planned = true, uint64(len(in.run.Holds))
 	for i, h := range in.run.Holds {
 		planned := shm.Hold{From: uint64(in.holder.began + int64(h.From)), Passes: uint64(h.Pass)}
-		if in.holder.over[i] {
+		if in.holder.holdsDone[i] {
 			planned.From = math.MaxUint64
 		}
 		for k, l := range h.Place {
@@ -171,8 +171,8 @@ func (n *node) countedPlaces() *shm.Places {
 	return &n.process.memory.Value.Places
 }
 
-// collectPlaces takes the counts of a node's process, and ends its counting and its hold.
-func (in *injector) collectPlaces(n *node) {
+// collectPassCounts takes the counts of a node's process, and ends its counting and its hold.
+func (in *injector) collectPassCounts(n *node) {
 	if in.holder.Places == nil || n.countedPlaces() == nil {
 		return
 	}
@@ -189,11 +189,11 @@ func (in *injector) collectPlaces(n *node) {
 	}
 }
 
-// held handles a shm.FrameHeld, by which a node reports that a goroutine has stopped; f.Port is the index of the hold.
-// It decides how long the goroutine waits, and which fault begins meanwhile.
-func (in *injector) held(n *node, f frame) {
-	h, current, process := in.run.Holds[f.Port], in.disturbed, n.process
-	in.holder.over[f.Port] = true
+// handleHeld handles a shm.FrameHeld, by which a node reports that a goroutine has stopped; f.Port is the index of the
+// hold. It decides how long the goroutine waits, and which fault begins meanwhile.
+func (in *injector) handleHeld(n *node, f frame) {
+	h, current, process := in.run.Holds[f.Port], in.faultPlan, n.process
+	in.holder.holdsDone[f.Port] = true
 	for _, other := range in.roster.nodes {
 		if places := other.countedPlaces(); places != nil {
 			places.Holds[f.Port].From = math.MaxUint64
@@ -206,7 +206,7 @@ func (in *injector) held(n *node, f frame) {
 	hold := in.addFault(HoldKind, n.Name)
 	hold.At, hold.Effects, hold.Stack = sinceEpoch(f.At), 1, parseHeldStack(f.Data)
 	hold.Text = fmt.Sprintf("a goroutine is held for %v at", lasts)
-	in.record.drawn(&episode{fault: hold, lasts: lasts}, h.label())
+	in.record.addDrawnEpisode(&episode{fault: hold, lasts: lasts}, h.label())
 	in.clock.At(f.At+int64(in.net.MinLatency), func() { // The earliest time that no node has passed yet.
 		begunKind := HoldKind
 		if e.kind != "" && !current.ended && n.process == process && in.aimAt(e, n) {
@@ -232,7 +232,7 @@ func (in *injector) drawHold(h Hold, d *disturbance) (*episode, time.Duration) {
 	e := &episode{kind: append([]string{""}, d.kinds...)[draw(kindQuestion, 1+len(d.kinds))]}
 	times, faultLengths := holdWeights(e.kind)
 	if e.kind != "" {
-		e.lasts = shortest << weighted("length", faultLengths)
+		e.lasts = shortestEpisode << weighted("length", faultLengths)
 		// A side selects the nodes of a partition. The upper half of the values would select the busiest node.
 		e.side, e.strength = draw("side", sides/2), draw("strength", strengths)
 		// A rolling restart would leave no server for the next holds.
@@ -242,7 +242,7 @@ func (in *injector) drawHold(h Hold, d *disturbance) (*episode, time.Duration) {
 		if e.shape == shapeBusiest {
 			e.shape = shapeSplit
 		}
-		in.record.drawn(e, h.label())
+		in.record.addDrawnEpisode(e, h.label())
 	}
 	if !slices.Contains(d.kinds, sim.FaultPause.String()) {
 		times = times[:shortHolds]
@@ -263,9 +263,10 @@ func parseHeldStack(data []byte) (stack []overlay.Frame) {
 	return stack
 }
 
-// hidesHang reports whether an episode would end a program whose shutdown may hang, in a disturbance with holds.
-func (in *injector) hidesHang(e *episode, n *node) bool {
-	return in.disturbed.holds && n.shutdown != nil && slices.Contains(endingKinds, e.kind) &&
+// wouldHideShutdownHang reports whether an episode would end a program whose shutdown may hang, in a disturbance with
+// holds.
+func (in *injector) wouldHideShutdownHang(e *episode, n *node) bool {
+	return in.faultPlan.holds && n.shutdown != nil && slices.Contains(endingKinds, e.kind) &&
 		in.clock.Now-n.shutdown.began > int64(suspectShutdown)
 }
 

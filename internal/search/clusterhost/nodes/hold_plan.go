@@ -165,11 +165,11 @@ func AnswerHolds(holds []Hold, c choice.Choice) (answer int, ok bool) {
 	return 0, false
 }
 
-// BesideHolds adjusts the weights of a configuration choice for a run with holds. Such a run is as long as possible,
-// because a short run spends most of its time on startup and checks. It has fewer kinds of random faults, so that the
-// servers still reach the places of the holds, and more kinds of the test's own actions, which lead to further places.
-// In half of these runs, no fault begins during an outage.
-func BesideHolds(c choice.Choice) choice.Choice {
+// WeightsForHolds adjusts the weights of a configuration choice for a run with holds. Such a run is as long as
+// possible, because a short run spends most of its time on startup and checks. It has fewer kinds of random faults, so
+// that the servers still reach the places of the holds, and more kinds of the test's own actions, which lead to further
+// places. In half of these runs, no fault begins during an outage.
+func WeightsForHolds(c choice.Choice) choice.Choice {
 	if c.Kind != choice.Config {
 		return c
 	}

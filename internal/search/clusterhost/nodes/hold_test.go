@@ -46,7 +46,7 @@ func holding(t *testing.T, chooser choice.Chooser, faults ...string) (c *rig, a,
 	for _, n := range c.roster.servers() {
 		n.process.memory = memory{&memfile.Shared[shm.Node]{Value: new(shm.Node)}}
 	}
-	do(t, c, control.Request{Action: control.Disturb, Faults: append(faults, HoldKind)})
+	mustRequest(t, c, control.Request{Action: control.Disturb, Faults: append(faults, HoldKind)})
 	return c, a, b
 }
 
@@ -62,7 +62,7 @@ func mayHoldFrom(c *rig, n *node) uint64 {
 // wait.
 func hold(c *rig, n *node) time.Duration {
 	mayHoldFrom(c, n)
-	c.injector.held(n, frame{Kind: shm.FrameHeld, At: c.clock.Now, Data: []byte("43\tmain.sweep\t/src/main.go\n")})
+	c.injector.handleHeld(n, frame{Kind: shm.FrameHeld, At: c.clock.Now, Data: []byte("43\tmain.sweep\t/src/main.go\n")})
 	return time.Duration(int64(n.countedPlaces().Until) - c.clock.Now)
 }
 
@@ -86,7 +86,7 @@ func TestOnlyPausesAllowLongHolds(t *testing.T) {
 	require.Equal(t, 2500*time.Millisecond, hold(c, a))
 	advance(c, time.Second)
 	places := a.countedPlaces()
-	c.injector.calm()
+	c.injector.endFaults()
 	require.Equal(t, time.Second, sinceEpoch(int64(places.Until)), "ending the faults must end the hold")
 	require.False(t, places.Counts)
 }
@@ -122,15 +122,15 @@ func TestAShutdownBeginsDuringAHoldAndNoCrashHidesItsHang(t *testing.T) {
 	require.Equal(t, []string{gracefulRestart}, c.injector.holder.Places[janitor].Held)
 
 	crash := &episode{kind: "crash"}
-	require.False(t, c.injector.hidesHang(crash, b), "a crash may interrupt a shutdown")
+	require.False(t, c.injector.wouldHideShutdownHang(crash, b), "a crash may interrupt a shutdown")
 	advance(c, 2*time.Second)
-	require.True(t, c.injector.hidesHang(crash, b))
+	require.True(t, c.injector.wouldHideShutdownHang(crash, b))
 }
 
 func TestHoldsCountTowardsTheLimitOnFaultyNodes(t *testing.T) {
 	const forbidden = uint64(math.MaxUint64)
 	c, a, b := holding(t, lastOf{})
-	do(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
+	mustRequest(t, c, control.Request{Action: control.LimitFaults, Number: 1, By: 5 * time.Second})
 	require.NotEqual(t, forbidden, mayHoldFrom(c, a))
 	c.injector.allowHold(b, &b.process.memory.Value.Places)
 	require.Equal(t, forbidden, b.countedPlaces().NotBefore, "b runs at the same time as a, which may hold")
@@ -138,7 +138,7 @@ func TestHoldsCountTowardsTheLimitOnFaultyNodes(t *testing.T) {
 	hold(c, a)
 	advance(c, 5*time.Second)
 	require.Equal(t, forbidden, mayHoldFrom(c, b))
-	require.False(t, c.injector.admit(0, b))
+	require.False(t, c.injector.admitFault(0, b))
 	advance(c, 6*time.Second)
 	require.NotEqual(t, forbidden, mayHoldFrom(c, b))
 }
@@ -188,7 +188,7 @@ func TestHoldsWithoutAGoProgramAreReportedAsNotChecked(t *testing.T) {
 	for _, n := range c.roster.servers() {
 		n.program.Guest = &control.Guest{}
 	}
-	c.injector.calm()
+	c.injector.endFaults()
 	require.Len(t, c.outcome.entries, 1)
 	require.Equal(t, "holds, which no disturbed node can have", c.outcome.entries[0].Name)
 }
@@ -203,13 +203,13 @@ func TestFaultsAndHoldsWaitOutAnOutage(t *testing.T) {
 			answers[outageLabel] = 1
 		}
 		c, a, _ := holding(t, answers)
-		require.False(t, c.injector.disturbed.waitsOutOutages, "only a workload reports its writes")
-		c.injector.calm()
-		reply := do(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"cut", HoldKind}})
+		require.False(t, c.injector.faultPlan.waitsOutOutages, "only a workload reports its writes")
+		c.injector.endFaults()
+		reply := mustRequest(t, c, control.Request{Action: control.DisturbWorkload, Faults: []string{"cut", HoldKind}})
 		require.Equal(t, waits, string(reply.Output) == control.Written)
 		begins := func() bool {
 			e := &episode{kind: "cut"}
-			c.injector.begin(c.injector.disturbed, e)
+			c.injector.begin(c.injector.faultPlan, e)
 			require.Equal(t, e.fault != nil, mayHoldFrom(c, a) != forbidden)
 			return e.fault != nil
 		}
@@ -217,7 +217,7 @@ func TestFaultsAndHoldsWaitOutAnOutage(t *testing.T) {
 		require.True(t, begins())
 		advance(c, time.Minute)
 		require.Equal(t, !waits, begins())
-		c.controller.converse(c.roster.test, frame{Kind: shm.FrameDatagram, Data: []byte(control.Written)})
+		c.controller.receiveFrame(c.roster.test, frame{Kind: shm.FrameDatagram, Data: []byte(control.Written)})
 		require.True(t, begins())
 	}
 }

@@ -120,14 +120,14 @@ func (l *Local) pathOf(f File) string {
 	return path.Join("/", l.workingFolder, f.Name)
 }
 
-// hasLocal reports whether the servers are on the localhost of a node.
-func (r *Run) hasLocal(n *node) bool {
+// hasLocalServers reports whether the servers are on the localhost of a node.
+func (r *Run) hasLocalServers(n *node) bool {
 	return r.Local != nil && n.isTest() == (r.Local.Service == nil)
 }
 
 // installService puts the files of a Service on the disk of a node.
 func (c *cluster) installService(n *node) error {
-	if !c.run.hasLocal(n) {
+	if !c.run.hasLocalServers(n) {
 		return nil
 	}
 	return c.install(n, slices.Concat(c.run.Local.Service.Files, c.run.Local.sqliteFiles))
@@ -172,9 +172,9 @@ const (
 	localMaximum = 350 * time.Microsecond
 )
 
-// shareLocal tells the process of the test where its servers are, before it starts.
-func (c *cluster) shareLocal(n *node, m memory) {
-	if !c.run.hasLocal(n) {
+// shareLocalServers tells the process of the test where its servers are, before it starts.
+func (c *cluster) shareLocalServers(n *node, m memory) {
+	if !c.run.hasLocalServers(n) {
 		return
 	}
 	if n.isTest() {
@@ -197,11 +197,11 @@ func (c *cluster) shareLocal(n *node, m memory) {
 	}
 }
 
-// followLocal acts on what the test has done since it last waited for the host, before its frames are sent. A server
-// starts when it is first dialed, so a test pays only for the servers that it uses.
-func (c *cluster) followLocal(n *node) {
+// updateLocalServers acts on what the test has done since it last waited for the host, before its frames are sent. A
+// server starts when it is first dialed, so a test pays only for the servers that it uses.
+func (c *cluster) updateLocalServers(n *node) {
 	l := c.run.Local
-	if !n.isTest() || !c.run.hasLocal(n) {
+	if !n.isTest() || !c.run.hasLocalServers(n) {
 		return
 	}
 	shared := &n.process.memory.Value.Local
@@ -213,23 +213,23 @@ func (c *cluster) followLocal(n *node) {
 	if len(l.Faults) > 0 && l.began != int64(shared.Began) {
 		c.clock.At(int64(shared.Began), func() {
 			l.testRuns = true
-			c.disturbLocal()
+			c.startLocalFaults()
 		})
 	}
 	if l.ended != int64(shared.Ended) {
 		c.clock.At(int64(shared.Ended), func() {
 			l.testRuns = false
-			c.injector.calm()
+			c.injector.endFaults()
 		})
 	}
 	l.began, l.ended = int64(shared.Began), int64(shared.Ended)
 }
 
-// disturbLocal lets the faults begin if the test runs, and has a server that may get them.
-func (c *cluster) disturbLocal() {
-	isReady := func(n *node) bool { return !n.isSpared() }
+// startLocalFaults lets the faults begin if the test runs, and has a server that may get them.
+func (c *cluster) startLocalFaults() {
+	isReady := func(n *node) bool { return !n.isExemptFromFaults() }
 	hasTarget := len(c.run.Local.servers) > 0 || slices.ContainsFunc(c.roster.servers(), isReady)
-	if c.run.Local.testRuns && c.injector.disturbed == nil && hasTarget {
+	if c.run.Local.testRuns && c.injector.faultPlan == nil && hasTarget {
 		c.outcome.fail(c.injector.disturb(c.run.Local.Faults))
 	}
 }

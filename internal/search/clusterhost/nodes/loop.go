@@ -22,8 +22,8 @@ type loop struct {
 	silence   silence        // tracks a test that has shown no activity for a long time
 }
 
-// play runs the nodes until the test or the run ends.
-func (l *loop) play(ctx context.Context) {
+// runNodes runs the nodes until the test or the run ends.
+func (l *loop) runNodes(ctx context.Context) {
 	defer l.affinity.unpin()
 	for l.roster.test.process != nil && !l.outcome.failed && l.outcome.err == nil && ctx.Err() == nil {
 		if time.Now().After(l.outcome.deadline) && !l.extendsForLoad() {
@@ -32,7 +32,7 @@ func (l *loop) play(ctx context.Context) {
 		}
 		// Horizon is the virtual time after which a test that still runs is abandoned.
 		if l.run.Horizon > 0 && l.clock.Passed() > l.run.Horizon && !l.roster.finished {
-			l.outcome.fail(ErrHorizon)
+			l.outcome.fail(ErrVirtualTimeLimit)
 			return
 		}
 		l.nextStep()

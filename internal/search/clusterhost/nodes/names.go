@@ -67,13 +67,13 @@ func (r *roster) isDead(address uint64) bool {
 func (c *cluster) publishNames() {
 	for _, n := range c.roster.nodes {
 		if n.process != nil {
-			c.shareNames(n, n.process.memory)
+			c.shareDNSNames(n, n.process.memory)
 		}
 	}
 }
 
-// shareNames writes the name records and a node's look-up faults to the memory that the node shares with the host.
-func (c *cluster) shareNames(n *node, m memory) {
+// shareDNSNames writes the name records and a node's look-up faults to the memory that the node shares with the host.
+func (c *cluster) shareDNSNames(n *node, m memory) {
 	names, records := &m.Value.Names, c.roster.nameRecords()
 	if len(records) > shm.MaxNameRecords {
 		c.outcome.fail(fmt.Errorf("all names have %d addresses; the limit is %d", len(records), shm.MaxNameRecords))

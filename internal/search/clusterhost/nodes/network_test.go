@@ -52,8 +52,8 @@ func advance(c *rig, until time.Duration) {
 	c.clock.Now = epoch + int64(until)
 }
 
-// arrives sends a frame, and reports whether it is on its way.
-func arrives(c *rig, from, to *node, kind, conn uint64) bool {
+// sendFrame sends a frame, and reports whether it is on its way.
+func sendFrame(c *rig, from, to *node, kind, conn uint64) bool {
 	before := len(to.Pending)
 	c.net.Send(from.Endpoint, to.Endpoint, frame{Kind: kind, At: c.clock.Now, Conn: conn, Peer: from.Address})
 	return len(to.Pending) > before
@@ -64,7 +64,7 @@ func blocked(c *rig) string {
 	var links []string
 	for _, from := range c.roster.nodes {
 		for _, to := range c.roster.nodes {
-			if from != to && !arrives(c, from, to, shm.FrameDatagram, 0) {
+			if from != to && !sendFrame(c, from, to, shm.FrameDatagram, 0) {
 				links = append(links, from.Name+">"+to.Name)
 			}
 		}
@@ -72,10 +72,10 @@ func blocked(c *rig) string {
 	return strings.Join(links, " ")
 }
 
-// do makes a request to the host, as a test would, and requires that it succeeds.
-func do(t *testing.T, c *rig, r control.Request) control.Reply {
+// mustRequest makes a request to the host, as a test would, and requires that it succeeds.
+func mustRequest(t *testing.T, c *rig, r control.Request) control.Reply {
 	t.Helper()
-	reply, err := c.controller.act(r)
+	reply, err := c.controller.handleRequest(r)
 	require.NoError(t, err)
 	return reply
 }
@@ -93,9 +93,9 @@ func TestATestAsksForEachShapeOfPartition(t *testing.T) {
 		"a>c c>a":                       splitOf("a", control.Links{Others: []string{"c"}}),
 	} {
 		c, _, _ := threeServers(choice.NewSeeded(1))
-		do(t, c, r)
+		mustRequest(t, c, r)
 		require.Equal(t, want, blocked(c))
-		do(t, c, control.Request{Action: control.Heal})
+		mustRequest(t, c, control.Request{Action: control.Heal})
 		require.Empty(t, blocked(c))
 	}
 }
@@ -108,7 +108,7 @@ func TestASplitThatCannotWorkIsRefused(t *testing.T) {
 		"loss is 1000":            splitOf("a", control.Links{Loss: 1000}),
 	} {
 		c, _, _ := threeServers(choice.NewSeeded(1))
-		_, err := c.controller.act(r)
+		_, err := c.controller.handleRequest(r)
 		require.ErrorContains(t, err, want)
 		require.Empty(t, blocked(c))
 	}
@@ -116,23 +116,23 @@ func TestASplitThatCannotWorkIsRefused(t *testing.T) {
 
 func TestAOneWayPartitionLetsDataPassButNoHandshake(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
-	require.True(t, arrives(c, b, a, shm.FrameDial, 1))
-	do(t, c, splitOf("a", control.Links{OneWay: true}))
-	require.False(t, arrives(c, b, a, shm.FrameDial, 2))
-	require.True(t, arrives(c, b, a, shm.FrameData, 1))
-	require.False(t, arrives(c, a, b, shm.FrameData, 1))
-	do(t, c, splitOf("c", control.Links{}))
+	require.True(t, sendFrame(c, b, a, shm.FrameDial, 1))
+	mustRequest(t, c, splitOf("a", control.Links{OneWay: true}))
+	require.False(t, sendFrame(c, b, a, shm.FrameDial, 2))
+	require.True(t, sendFrame(c, b, a, shm.FrameData, 1))
+	require.False(t, sendFrame(c, a, b, shm.FrameData, 1))
+	mustRequest(t, c, splitOf("c", control.Links{}))
 	require.Len(t, a.Pending, 2, "adding a second partition must not release the handshake")
-	do(t, c, control.Request{Action: control.Heal})
+	mustRequest(t, c, control.Request{Action: control.Heal})
 	require.Len(t, a.Pending, 3)
 	require.Len(t, b.Pending, 1)
 }
 
 func TestPacketLossDropsDatagramsAndDelaysConnections(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
-	do(t, c, splitOf("a", control.Links{Loss: 300}))
+	mustRequest(t, c, splitOf("a", control.Links{Loss: 300}))
 	for range 1000 {
-		arrives(c, a, b, shm.FrameDatagram, 0)
+		sendFrame(c, a, b, shm.FrameDatagram, 0)
 	}
 	require.InDelta(t, 700, len(b.Pending), 50)
 	require.EqualValues(t, 1000-len(b.Pending), c.net.Partitions()[0].Affected)
@@ -149,12 +149,12 @@ func TestBusiestNamesTheServerWithTheMostRecentTraffic(t *testing.T) {
 	lead := func(leader *node, seconds int) {
 		for range 10 * seconds {
 			for _, follower := range c.roster.allNamed(without(namesOf(c.roster.servers()), []string{leader.Name})) {
-				arrives(c, leader, follower, shm.FrameDatagram, 0)
-				arrives(c, c.roster.test, c.roster.named("c"), shm.FrameDatagram, 0) // clients do not count
+				sendFrame(c, leader, follower, shm.FrameDatagram, 0)
+				sendFrame(c, c.roster.test, c.roster.named("c"), shm.FrameDatagram, 0) // clients do not count
 			}
 			advance(c, c.clock.Passed()+100*time.Millisecond)
 		}
-		require.Equal(t, leader.Name, do(t, c, control.Request{Action: control.Busiest}).Node)
+		require.Equal(t, leader.Name, mustRequest(t, c, control.Request{Action: control.Busiest}).Node)
 	}
 	lead(b, 60)
 	lead(a, 2)
@@ -163,13 +163,13 @@ func TestBusiestNamesTheServerWithTheMostRecentTraffic(t *testing.T) {
 // firstPartition returns a cluster during its first partition, which lasts 12.8 s. answers sets the other choices of
 // that partition, by their names.
 func firstPartition(t *testing.T, answers map[string]int) *rig {
-	all := map[string]int{"fault disturb/partition/episode 0": 1, "fault disturb/partition/length 0": lengths - 1}
+	all := map[string]int{"fault disturb/partition/episode 0": 1, "fault disturb/partition/length 0": episodeLengths - 1}
 	for what, answer := range answers {
 		all["fault disturb/partition/"+what+" 0"] = answer
 	}
 	c, a, b := threeServers(choice.NewReplayer(all, nil))
-	arrives(c, a, b, shm.FrameDatagram, 0)
-	arrives(c, b, c.roster.named("c"), shm.FrameDatagram, 0)
+	sendFrame(c, a, b, shm.FrameDatagram, 0)
+	sendFrame(c, b, c.roster.named("c"), shm.FrameDatagram, 0)
 	require.NoError(t, c.injector.disturb([]string{"partition"}))
 	advance(c, time.Millisecond)
 	return c
@@ -261,9 +261,9 @@ func TestNodesAndFaultsStopWithTheTest(t *testing.T) {
 	c, a, _ := threeServers(choice.NewSeeded(1))
 	require.NoError(t, c.injector.disturb([]string{"pause"}))
 	advance(c, time.Second)
-	c.controller.converse(c.roster.test, frame{Kind: shm.FrameDatagram, Data: []byte(control.Finished)})
+	c.controller.receiveFrame(c.roster.test, frame{Kind: shm.FrameDatagram, Data: []byte(control.Finished)})
 	faults := len(c.outcome.faults)
-	arrives(c, c.roster.test, a, shm.FrameDial, 1)
+	sendFrame(c, c.roster.test, a, shm.FrameDial, 1)
 	advance(c, time.Minute)
 	first, _ := c.roster.firstDue()
 	require.EqualValues(t, int64(never), first)
@@ -275,8 +275,8 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 	probes := shm.Timeouts{KeepAlive: 1, Idle: 15, Interval: 15, Count: 9}
 	impatient := probes
 	impatient.User = 40_000
-	split := func(c *rig, _, _ *node) { do(t, c, splitOf("a", control.Links{OneWay: true})) }
-	write := func(c *rig, a, b *node) { split(c, a, b); arrives(c, a, b, shm.FrameData, 1) }
+	split := func(c *rig, _, _ *node) { mustRequest(t, c, splitOf("a", control.Links{OneWay: true})) }
+	write := func(c *rig, a, b *node) { split(c, a, b); sendFrame(c, a, b, shm.FrameData, 1) }
 	later := func(seconds time.Duration, then func(c *rig, a, b *node)) func(c *rig, a, b *node) {
 		return func(c *rig, a, b *node) {
 			split(c, a, b)
@@ -297,7 +297,7 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 		"unacknowledged data":     {probes, write, shm.FrameTimedOut, 964},
 		"healed in time":          {probes, later(170, func(c *rig, _, _ *node) { c.net.SetPartitions(nil) }), 0, 0},
 		"it still hears": {
-			probes, later(100, func(c *rig, a, b *node) { arrives(c, b, a, shm.FrameData, 1) }), shm.FrameTimedOut, 250,
+			probes, later(100, func(c *rig, a, b *node) { sendFrame(c, b, a, shm.FrameData, 1) }), shm.FrameTimedOut, 250,
 		},
 		"the peer has rebooted": {probes, later(50, func(c *rig, _, b *node) {
 			c.net.PowerOff(b.Endpoint)
@@ -306,8 +306,8 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 		}), shm.FrameReset, 60},
 	} {
 		c, a, b := threeServers(choice.NewSeeded(1))
-		arrives(c, a, b, shm.FrameDial, 1)
-		arrives(c, b, a, shm.FrameAccepted, 1)
+		sendFrame(c, a, b, shm.FrameDial, 1)
+		sendFrame(c, b, a, shm.FrameAccepted, 1)
 		c.net.NoteSocket(a.Endpoint, frame{Kind: shm.FrameTimeouts, Conn: 1, Data: network.BytesOf(&row.timeouts)})
 		advance(c, 40*time.Second)
 		row.fault(c, a, b)
@@ -343,15 +343,15 @@ func TestRealisticFaultsAreRefusedWithAReason(t *testing.T) {
 	}
 	refused := func(r control.Request, want string) {
 		t.Helper()
-		_, err := c.controller.act(r)
+		_, err := c.controller.handleRequest(r)
 		require.ErrorContains(t, err, want)
 	}
 	refused(control.Request{Action: control.BlackHole, Node: "a"}, "call UseRealisticNetwork")
 	refused(control.Request{Action: control.Disturb, Faults: []string{"bad lookups"}}, "call UseRealisticNetwork")
-	do(t, c, splitOf("a", control.Links{}))
+	mustRequest(t, c, splitOf("a", control.Links{}))
 	refused(control.Request{Action: control.Realistic}, "before any fault")
-	do(t, c, control.Request{Action: control.Heal})
-	do(t, c, control.Request{Action: control.Realistic})
+	mustRequest(t, c, control.Request{Action: control.Heal})
+	mustRequest(t, c, control.Request{Action: control.Realistic})
 	refused(control.Request{Action: control.SetAddresses, Node: "example.com"}, "a name that a node could have")
 	refused(control.Request{Action: control.SetAddresses, Node: "s", Nodes: make([]string, 17)}, "at most 16")
 	refused(control.Request{Action: control.SetLookups, Node: "a", By: -1}, "must take 0 to 1h")

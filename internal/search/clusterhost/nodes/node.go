@@ -36,37 +36,37 @@ type node struct {
 
 	outputBegins   int64         // outputBegins is the offset of the output of the latest process.
 	outputRecorded int64         // outputRecorded is the offset up to which the trace has the output.
-	woke           int64         // woke is when its latest window (interval of virtual time to run) began.
+	windowBegan    int64         // windowBegan is when its latest window (interval of virtual time to run) began.
 	crash          *records.Node // crash records its first panic, fatal error or data race, if it had one.
 
-	process *process        // process is nil while no program runs.
-	result  *overlay.Result // result is set when the latest process has ended.
-	code    int             // code is the exit code of that process.
-	frozen  bool            // frozen says that the test has paused its container, apart from any fault.
-	ending  bool            // ending says that the exit of the process is expected.
+	process      *process        // process is nil while no program runs.
+	result       *overlay.Result // result is set when the latest process has ended.
+	code         int             // code is the exit code of that process.
+	pausedByTest bool            // pausedByTest says that the test has paused its container, apart from any fault.
+	exitExpected bool            // exitExpected says that the exit of the process is expected.
 	// excused says that the exit is expected only because the process has got a signal that does not ask it to stop,
 	// such as SIGHUP.
-	excused bool
-	skew    int64  // skew is the offset of its wall clock, in nanoseconds.
-	life    uint64 // life is the number of its latest process, among the processes of all nodes of its name.
-	down    bool   // down says that the end of that process is recorded in the trace.
-	traffic traffic
+	excused     bool
+	skew        int64  // skew is the offset of its wall clock, in nanoseconds.
+	incarnation uint64 // incarnation is the number of its latest process, among the processes of all nodes of its name.
+	down        bool   // down says that the end of that process is recorded in the trace.
+	traffic     traffic
 
 	resolver     shm.Resolver    // resolver is the DNS behavior that the test has set.
 	lookupFaults []*shm.Resolver // lookupFaults are the DNS faults in progress.
 	pastLookups  uint64          // pastLookups counts the look-ups of its processes that have ended.
 
-	powerFault *overlay.Fault // powerFault is the episode in which the disk may end the process.
-	latestCut  *overlay.Fault // latestCut is the fault by which the power has failed last.
-	diskErrors uint64         // diskErrors is the number of errors that the disk had before this process started.
-	powerEnds  bool           // powerEnds says that the power fails when the program ends, if not before.
+	powerFault        *overlay.Fault // powerFault is the episode in which the disk may end the process.
+	latestCut         *overlay.Fault // latestCut is the fault by which the power has failed last.
+	diskErrorsAtStart uint64         // diskErrorsAtStart is the number of errors that the disk had before this process started.
+	powerEnds         bool           // powerEnds says that the power fails when the program ends, if not before.
 
 	faultyUntil int64 // faultyUntil is when the node stops counting towards a faultLimit.
 
-	next    int64                 // next is when the node next runs if nobody sends it anything.
-	until   int64                 // until is the end of the window that is about to begin.
-	resumed int64                 // resumed is the end of its latest pause. Its clock is never earlier.
-	waiting []func(control.Reply) // waiting has the callbacks of the requests that wait for its exit.
+	next        int64                 // next is when the node next runs if nobody sends it anything.
+	until       int64                 // until is the end of the window that is about to begin.
+	resumed     int64                 // resumed is the end of its latest pause. Its clock is never earlier.
+	exitWaiters []func(control.Reply) // exitWaiters has the callbacks of the requests that wait for its exit.
 }
 
 func newNode(name string) *node {
@@ -82,7 +82,7 @@ type process struct {
 	memory      memory
 	log         *assertions.Log
 	command     *exec.Cmd // command may be read by other goroutines once the process has ended.
-	started     atomic.Pointer[os.Process]
+	osProcess   atomic.Pointer[os.Process]
 	guestLeader atomic.Int64 // the process group of an installed program, for which started is nil
 	began       int64        // the virtual time of its start
 	ended       chan struct{}
@@ -115,16 +115,16 @@ func (c *cluster) launch(n *node, p *process) error {
 	run.Delays = tagged(run.Delays, tag)
 	p.log, err = c.run.Assertions.Open(run.Binary)
 	c.outcome.fail(err)
-	run.Started = p.started.Store
+	run.Started = p.osProcess.Store
 	run.Prepare = func(command *exec.Cmd) { c.prepare(n, p, command) }
 	c.run.Debugger.prepare(n.Name, memory, &run)
-	memory.Value.Pid = firstPid + n.life
+	memory.Value.Pid = firstPid + n.incarnation
 	memory.Value.Address = n.Address
 	memory.Value.Now = uint64(c.clock.Now)
 	memory.Value.Until = uint64(c.clock.Now)
 	memory.Value.Skew = n.skew
 	memory.setName(n.Name)
-	c.shareLocal(n, memory)
+	c.shareLocalServers(n, memory)
 	go func() {
 		p.result, p.err = run.Start(c.ctx)
 		close(p.ended)
@@ -149,7 +149,7 @@ func (c *cluster) prepare(n *node, p *process, command *exec.Cmd) {
 	if n.isTest() && c.run.Test.Prepare != nil {
 		c.run.Test.Prepare(command)
 	}
-	if n.isTest() && c.run.hasSecondModel() { // The run replays a failure stored with an earlier machine model.
+	if n.isTest() && c.run.hasModelUpToSecond() { // The run replays a failure stored with an earlier machine model.
 		command.Env = append(command.Env, control.SecondModelVariable+"=1")
 	}
 	if !n.isTest() {
@@ -202,7 +202,7 @@ func (n *node) setenv(variables []string) error {
 // due returns when something happens next in the node: never, if it does not run.
 func (n *node) due() int64 {
 	switch {
-	case n.process == nil || n.Paused || n.frozen:
+	case n.process == nil || n.Paused || n.pausedByTest:
 		return never
 	case len(n.Pending) > 0:
 		return min(n.next, n.Pending[0].At)

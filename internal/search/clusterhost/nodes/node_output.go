@@ -24,7 +24,7 @@ func (c *cluster) beginOutput(n *node) {
 	}
 	size, err := n.output.Seek(0, io.SeekEnd)
 	c.outcome.fail(err)
-	n.outputBegins, n.outputRecorded, n.woke = size, size, c.clock.Now
+	n.outputBegins, n.outputRecorded, n.windowBegan = size, size, c.clock.Now
 }
 
 // recordOutput adds to the trace the lines that a node has printed since it last waited for the host. An unfinished
@@ -41,8 +41,8 @@ func (c *cluster) recordOutput(n *node, ended bool) {
 	n.outputRecorded += int64(len(text))
 	for line := range bytes.Lines(text) {
 		// latest has the time of each node's latest event in the trace.
-		c.record.latest[n.Endpoint] = max(c.record.latest[n.Endpoint], n.woke)
-		c.record.add(n.woke, n.Name, trace.Log, 0, string(bytes.TrimRight(line, "\r\n")))
+		c.record.latest[n.Endpoint] = max(c.record.latest[n.Endpoint], n.windowBegan)
+		c.record.add(n.windowBegan, n.Name, trace.Log, 0, string(bytes.TrimRight(line, "\r\n")))
 	}
 }
 

@@ -42,11 +42,11 @@ func asksToStop(s syscall.Signal) bool {
 // exited handles an exit that nobody has asked for: the program is started again, or the run fails.
 func (c *cluster) exited(n *node, lived time.Duration) {
 	switch {
-	case n.failedOperations() > n.diskErrors: // A program may exit because its disk fails.
+	case n.failedOperations() > n.diskErrorsAtStart: // A program may exit because its disk fails.
 		c.restartAfter(n, network.RetransmitDelay)
 	case n.policy.expects(n.code):
 		c.restartAfter(n, n.policy.nextDelay(lived))
-	case c.injector.injected && c.injector.supervisor.covers(n.woke-int64(lived)):
+	case c.injector.injected && c.injector.supervisor.supervises(n.windowBegan-int64(lived)):
 		c.restartAfter(n, network.RetransmitDelay+c.injector.supervisor.nextDelay(lived)) // after peers retransmit
 	case !c.outcome.failed:
 		c.outcome.failed, c.outcome.ended = true, c.endRecord(n, n.code)
@@ -55,9 +55,9 @@ func (c *cluster) exited(n *node, lived time.Duration) {
 
 // restartAfter starts the program of a node again later, unless the test has stopped or started the node by then.
 func (c *cluster) restartAfter(n *node, delay time.Duration) {
-	life := n.life
+	life := n.incarnation
 	c.clock.After(delay, func() {
-		if n.life == life && !n.ending {
+		if n.incarnation == life && !n.exitExpected {
 			c.restart(n)
 		}
 	})
@@ -71,8 +71,8 @@ type supervisor struct {
 	until int64 // when the faults ended; the maximum while they last, 0 if no fault disturbed the first start
 }
 
-// covers reports whether a process that began at a moment is restarted if it exits.
-func (s *supervisor) covers(began int64) bool { return began <= s.until }
+// supervises reports whether a process that began at a moment is restarted if it exits.
+func (s *supervisor) supervises(began int64) bool { return began <= s.until }
 
 // faultsEnd notes the end of the faults, and resets the backoff.
 func (s *supervisor) faultsEnd(now int64) { *s = supervisor{until: min(s.until, now)} }

@@ -15,20 +15,20 @@ import (
 
 // outcome collects what the result of a run is made of, and the reasons to end it early.
 type outcome struct {
-	record     *record       // the events of the run for its timeline; nil unless details are wanted
-	deadline   time.Time     // in real time
-	cpuLimit   time.Duration // the test's Timeout, if that leaves out waits for a busy machine; else 0
-	extensions int           // how often deadline was extended because the machine is busy
-	timedOut   bool
-	err        error
-	failed     bool             // whether a node has broken an assertion or ended by itself
-	ended      *records.Node    // the node that has ended by itself, or nil
-	recovered  *records.Node    // the first node whose HTTP server has recovered a runtime error, or nil
-	results    []overlay.Result // the results of all processes, in the order in which they ended
-	asserted   []overlay.Assertion
-	faults     []*overlay.Fault
-	sought     []int           // ports of localhost at which the programs of a Service have found no server
-	entries    []records.Entry // what the host adds to the records of the test
+	record        *record       // the events of the run for its timeline; nil unless details are wanted
+	deadline      time.Time     // in real time
+	cpuLimit      time.Duration // the test's Timeout, if that leaves out waits for a busy machine; else 0
+	extensions    int           // how often deadline was extended because the machine is busy
+	timedOut      bool
+	err           error
+	failed        bool             // whether a node has broken an assertion or ended by itself
+	ended         *records.Node    // the node that has ended by itself, or nil
+	recovered     *records.Node    // the first node whose HTTP server has recovered a runtime error, or nil
+	results       []overlay.Result // the results of all processes, in the order in which they ended
+	asserted      []overlay.Assertion
+	faults        []*overlay.Fault
+	unservedPorts []int           // ports of localhost at which the programs of a Service have found no server
+	entries       []records.Entry // what the host adds to the records of the test
 }
 
 // fail ends the run with an error of the host or of its settings, which is not a failure of the test.
@@ -46,7 +46,7 @@ func (o *outcome) extendDeadline(since time.Time) { o.deadline = o.deadline.Add(
 func (o *outcome) addChosenFault(kind string, n *node, at int64, text string) *overlay.Fault {
 	fault := &overlay.Fault{Kind: kind, Node: n.Name, At: sinceEpoch(at), Text: text, Effects: 1}
 	o.faults = append(o.faults, fault)
-	o.record.chose(fault)
+	o.record.noteChosenFault(fault)
 	return fault
 }
 
@@ -71,7 +71,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		Passed: test.Passed && !o.timedOut && !o.failed, TimedOut: o.timedOut,
 		Output: test.Output, Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,
 		Exhausted: test.Exhausted, Spinning: test.Spinning, Nodes: len(o.results), Assertions: o.asserted,
-		Sought: slices.Concat(test.Sought, o.sought), DockerCommand: test.DockerCommand, Records: test.Records,
+		Sought: slices.Concat(test.Sought, o.unservedPorts), DockerCommand: test.DockerCommand, Records: test.Records,
 	}
 	all.Records.Node = o.ended
 	if all.Passed && o.recovered != nil {
@@ -94,7 +94,7 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 		all.ShortReads = append(all.ShortReads, r.ShortReads...)
 		all.Delays = append(all.Delays, r.Delays...)
 		all.Events = append(all.Events, r.Events...)
-		addLearned(&all, r)
+		mergeCoverage(&all, r)
 		for _, note := range r.Notes {
 			if !slices.Contains(all.Notes, note) {
 				all.Notes = append(all.Notes, note)
@@ -108,10 +108,10 @@ func (o *outcome) result(test *overlay.Result) overlay.Result {
 	return all
 }
 
-// addLearned merges the coverage and the visits of one process into all. A visit is a point that a goroutine has
-// passed, with the object that it used there. addLearned offsets the addresses of these objects, so that objects of
+// mergeCoverage merges the coverage and the visits of one process into all. A visit is a point that a goroutine has
+// passed, with the object that it used there. mergeCoverage offsets the addresses of these objects, so that objects of
 // different processes are never confused.
-func addLearned(all *overlay.Result, r overlay.Result) {
+func mergeCoverage(all *overlay.Result, r overlay.Result) {
 	process := uint64(len(all.Visits)+1) << 40
 	for _, v := range r.Visits[:min(len(r.Visits), 2*shm.MaxVisits-len(all.Visits))] {
 		if v.Access != shm.Wakes && v.Object != 0 {

@@ -54,8 +54,8 @@ func stepAt(windows []window, at time.Duration) uint64 {
 	return windows[next].step
 }
 
-// world is the lane (the column of the timeline) for events that belong to no single node.
-const world = "world"
+// worldLane is the lane (the column of the timeline) for events that belong to no single node.
+const worldLane = "world"
 
 func sinceEpoch(t int64) time.Duration { return time.Duration(t - epoch) }
 
@@ -159,7 +159,7 @@ func (r *record) requested(request control.Request) {
 	}
 	switch request.Action {
 	case control.Heal:
-		r.note(world, trace.Fault, string(eventtext.Heal))
+		r.note(worldLane, trace.Fault, string(eventtext.Heal))
 	case control.Pause:
 		r.note(request.Node, trace.Node, string(eventtext.Pause))
 	case control.Resume:
@@ -169,7 +169,7 @@ func (r *record) requested(request control.Request) {
 	case control.BreakDisk:
 		r.note(request.Node, trace.Fault, "the test changes the faults of its disk")
 	case control.Calm:
-		r.note(world, trace.World, "all faults end")
+		r.note(worldLane, trace.World, "all faults end")
 		for i := range r.episodes {
 			r.episodes[i].calm = cmp.Or(r.episodes[i].calm, r.clock.Now)
 		}
@@ -207,7 +207,7 @@ func (r *record) complete(all *overlay.Result, faults []*overlay.Fault) {
 	for _, e := range r.events {
 		end = max(end, epoch+int64(e.At))
 	}
-	r.add(end, world, trace.World, 0, "the run ends")
+	r.add(end, worldLane, trace.World, 0, "the run ends")
 	all.Trace, all.Choices = r.events, r.choices
 	for _, taken := range [][]overlay.Taken{all.Delays, all.Events} {
 		for i, t := range taken {

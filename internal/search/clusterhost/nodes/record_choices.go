@@ -27,7 +27,7 @@ func (r recordedChooser) Choose(question choice.Choice) int {
 	if answer != 0 {
 		if question.Kind != choice.Delay && (len(r.events) == 0 || r.events[len(r.events)-1].Step != r.clock.Step) {
 			// A trace takes the time of a step from its events, so this step needs an event.
-			r.add(r.clock.Now, world, trace.Step, 0, "draws faults")
+			r.add(r.clock.Now, worldLane, trace.Step, 0, "draws faults")
 		}
 		lane, text := r.describe(question, answer)
 		r.choices = append(r.choices, trace.Choice{
@@ -52,27 +52,27 @@ func (r *record) describe(question choice.Choice, answer int) (lane, text string
 	case rest == "strict disk":
 		return subject, "its disk promises only what POSIX does"
 	case strings.HasPrefix(label, firstStartLabel):
-		return world, "faults may begin before the first request of the workload"
+		return worldLane, "faults may begin before the first request of the workload"
 	case strings.HasPrefix(label, lengthLabel):
-		return world, "the workload lasts longer"
+		return worldLane, "the workload lasts longer"
 	case strings.HasPrefix(label, focusLabel):
-		return world, "most faults hit one node"
+		return worldLane, "most faults hit one node"
 	case strings.HasPrefix(label, outageLabel):
-		return world, "faults wait while no write succeeds"
+		return worldLane, "faults wait while no write succeeds"
 	case strings.HasPrefix(label, slotLabel):
-		return world, "a fault of each kind may begin every " + slotSize(answer).String()
+		return worldLane, "a fault of each kind may begin every " + slotSize(answer).String()
 	case question.Kind == choice.Config:
-		return world, "faults may be of the kind " + strings.TrimSuffix(rest, "/on")
+		return worldLane, "faults may be of the kind " + strings.TrimSuffix(rest, "/on")
 	case strings.HasPrefix(rest, "disk/"):
 		return subject, "its disk loses something that is not synced"
 	case strings.HasPrefix(rest, powerCutLabel):
 		return subject, "its power will fail"
 	}
-	return world, "a fault is drawn that does not begin" // addFaults describes the faults that do begin.
+	return worldLane, "a fault is drawn that does not begin" // addFaults describes the faults that do begin.
 }
 
-// chose records that the latest choice has caused a fault.
-func (r *record) chose(fault *overlay.Fault) {
+// noteChosenFault records that the latest choice has caused a fault.
+func (r *record) noteChosenFault(fault *overlay.Fault) {
 	if r != nil {
 		made := &r.choices[len(r.choices)-1]
 		made.At, made.Lane, made.Text = fault.At, fault.Node, fault.Text
@@ -86,9 +86,9 @@ type drawnEpisode struct {
 	calm    int64 // the time at which the test ended all faults, or 0
 }
 
-// drawn records an episode with the choices that have made it: the fault choices of the current step whose labels begin
-// with label.
-func (r *record) drawn(e *episode, label string) {
+// addDrawnEpisode records an episode with the choices that have made it: the fault choices of the current step whose
+// labels begin with label.
+func (r *record) addDrawnEpisode(e *episode, label string) {
 	if r == nil {
 		return
 	}
@@ -113,7 +113,7 @@ func (r *record) addFaults(faults []*overlay.Fault) {
 		if fault.Text == "" { // The fault has hit no running program.
 			continue
 		}
-		lane, text := cmp.Or(fault.Node, world), faultText(fault)
+		lane, text := cmp.Or(fault.Node, worldLane), faultText(fault)
 		at := slices.IndexFunc(r.episodes, func(e drawnEpisode) bool { return e.fault == fault })
 		if at >= 0 {
 			for _, i := range r.episodes[at].choices {

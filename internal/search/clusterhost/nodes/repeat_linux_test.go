@@ -21,15 +21,15 @@ import (
 // All runs of an example's cluster test with one seed must have the same trace hash.
 func TestOneSeedRepeatsTheExamples(t *testing.T) {
 	need.Full(t)
-	t.Run("raft", func(t *testing.T) { requireOneHash(t, built(t, raft, "TestEntriesAreKept"), 3, 1000) })
+	t.Run("raft", func(t *testing.T) { requireOneHash(t, buildTestRun(t, raft, "TestEntriesAreKept"), 3, 1000) })
 	t.Run("shop", func(t *testing.T) {
 		need.Postgres(t)
 		need.Redis(t)
-		requireOneHash(t, built(t, shop+"/servers", "TestAcknowledgedWritesSurviveCrashes"), 3, 1000)
+		requireOneHash(t, buildTestRun(t, shop+"/servers", "TestAcknowledgedWritesSurviveCrashes"), 3, 1000)
 	})
 	t.Run("mysql", func(t *testing.T) {
 		need.MySQL(t)
-		requireOneHash(t, built(t, "../../../../examples/mysql/servers", "TestCommitsSurvivePowerCuts"), 1, 200)
+		requireOneHash(t, buildTestRun(t, "../../../../examples/mysql/servers", "TestCommitsSurvivePowerCuts"), 1, 200)
 	})
 }
 
@@ -39,7 +39,7 @@ func TestOneSeedRepeatsAnyCluster(t *testing.T) {
 	require.Len(t, args, 3)
 	runs, err := strconv.Atoi(args[2])
 	require.NoError(t, err)
-	requireOneHash(t, built(t, args[0], args[1]), 3, runs)
+	requireOneHash(t, buildTestRun(t, args[0], args[1]), 3, runs)
 }
 
 // requireOneHash repeats one seed, with its faults and delays, and requires the same trace hash from all runs. Half of

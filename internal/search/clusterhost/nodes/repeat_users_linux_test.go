@@ -47,7 +47,7 @@ func TestOneSeedRepeatsForAnyUser(t *testing.T) {
 	if users[0] == 0 {
 		users = append(users, ordinaryUser)
 	}
-	binary, all := built(t, source, "").Test.Binary, map[string][]repetition{}
+	binary, all := buildTestRun(t, source, "").Test.Binary, map[string][]repetition{}
 	for _, user := range users {
 		for _, folder := range []string{"a", "another/and-longer-folder"} {
 			for test, r := range repeatAs(t, user, source, folder, binary, args[1]) {
@@ -114,13 +114,13 @@ func repeatHere(t *testing.T, source, binary string, tests []string) {
 			Env: []string{control.TestVariable + "=1"}, Strategy: overlay.Strategy{Every: 1000, Ranked: 16},
 		}}
 		r := repetition{Seed: seedWithFault(t, &run), Hashes: map[uint64]int{}}
-		took := measure(t, func() {
+		took := measureCPU(t, func() {
 			for _, result := range repeat(t, run, runsPerPlace, 2*runtime.NumCPU()) {
 				require.True(t, result.Ran && !result.TimedOut, "%s: %s", test, result.Output)
 				r.Hashes[result.Hash]++
 			}
 		})
-		r.CPU = took.all() / runsPerPlace
+		r.CPU = took.totalCPU() / runsPerPlace
 		results[test] = r
 	}
 	text, err := json.Marshal(results)

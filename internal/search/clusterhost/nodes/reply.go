@@ -34,16 +34,16 @@ func isReplyKind(kind string) bool {
 func (in *injector) impliesReplies() bool {
 	hasGuest := slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.guest != nil })
 	// The last condition holds in the replay of a failure that simulation version 1 or 2 has stored.
-	return in.disturbed.ofWorkload || hasGuest || in.run.hasSecondModel()
+	return in.faultPlan.ofWorkload || hasGuest || in.run.hasModelUpToSecond()
 }
 
 // enablingKind returns the requested fault kind that enables a reply fault in this run: kind itself, or its entry in
 // impliedBy. It returns "" if the fault is off. Choices and reports use the returned name.
 func (in *injector) enablingKind(kind string) string {
 	switch implying := impliedBy[kind].String(); {
-	case slices.Contains(in.disturbed.on, kind):
+	case slices.Contains(in.faultPlan.on, kind):
 		return kind
-	case in.impliesReplies() && slices.Contains(in.disturbed.on, implying):
+	case in.impliesReplies() && slices.Contains(in.faultPlan.on, implying):
 		return implying
 	}
 	return ""
@@ -177,7 +177,7 @@ func (rf *replyFaults) transmit(from, to *node, f frame) {
 	}
 	isReply := conn != nil && !fromClient && (f.Kind == shm.FrameData || f.Kind == shm.FrameAccepted)
 	if isReply && !isServerTraffic(from, to) {
-		if rf.injector.disturbed != nil && rf.stalls[f.Conn] == nil && !rf.net.Separated(from.Endpoint, to.Endpoint) {
+		if rf.injector.faultPlan != nil && rf.stalls[f.Conn] == nil && !rf.net.Separated(from.Endpoint, to.Endpoint) {
 			rf.disturbReply(rf.replyOf(from, to, conn.Request, f))
 		}
 		if !conn.Replied && rf.stalls[f.Conn] == nil {
@@ -273,7 +273,7 @@ func (rf *replyFaults) disturbReply(r reply) {
 // or from an installed server, where leases are kept. Otherwise nodes are paused as a whole.
 func (rf *replyFaults) mayPauseReader(r reply) bool {
 	if r.client.isTest() {
-		return len(rf.injector.disturbed.chosen) == 0 // Faults are not restricted to chosen nodes.
+		return len(rf.injector.faultPlan.chosen) == 0 // Faults are not restricted to chosen nodes.
 	}
 	return r.server.program.Guest != nil && r.client.program.Guest == nil &&
 		slices.Contains(rf.injector.targets(), r.client)
@@ -281,7 +281,7 @@ func (rf *replyFaults) mayPauseReader(r reply) bool {
 
 // drawReplyFault returns one of the variants of a fault, from 1, or 0 for none.
 func (rf *replyFaults) drawReplyFault(kind string, r reply) int {
-	undo := rf.injector.disturbed.undo
+	undo := rf.injector.faultPlan.undo
 	delayed := slices.ContainsFunc(rf.all, func(f *overlay.Fault) bool { return undo[f] != nil })
 	o, possible := r.odds(kind, delayed)
 	kind = rf.injector.enablingKind(kind)
@@ -307,7 +307,7 @@ func (rf *replyFaults) addReplyFault(kind string, n *node, at int64, text string
 
 // endAt schedules the end of a fault. It returns a function that ends the fault sooner; undo is called only once.
 func (rf *replyFaults) endAt(fault *overlay.Fault, at int64, undo func()) (end func()) {
-	inProgress := rf.injector.disturbed.undo
+	inProgress := rf.injector.faultPlan.undo
 	inProgress[fault] = func() {
 		if inProgress[fault] != nil {
 			delete(inProgress, fault)
@@ -321,8 +321,8 @@ func (rf *replyFaults) endAt(fault *overlay.Fault, at int64, undo func()) (end f
 // endAll ends all reply faults when a test ends. A goroutine that a fault still blocked would be reported as leaked.
 func (rf *replyFaults) endAll() {
 	for _, fault := range rf.all {
-		if rf.injector.disturbed != nil && rf.injector.disturbed.undo[fault] != nil {
-			rf.injector.disturbed.undo[fault]()
+		if rf.injector.faultPlan != nil && rf.injector.faultPlan.undo[fault] != nil {
+			rf.injector.faultPlan.undo[fault]()
 		}
 	}
 }

@@ -97,7 +97,7 @@ func TestAFaultOfAReplyHitsOnlyItsConnection(t *testing.T) {
 		lost := row.kind == lostReply && len(c.outcome.faults) > 0
 		require.Equal(t, lost, strings.HasSuffix(received(server, 1), "reset"), row)
 		if row.wantCalm != "" {
-			for _, end := range []func(*rig){func(c *rig) { c.injector.calm() }, (*rig).finish} {
+			for _, end := range []func(*rig){func(c *rig) { c.injector.endFaults() }, (*rig).finish} {
 				c, _ = exchange(t, row.kind, row.chooser)
 				c.clock.After(time.Second, func() { end(c) })
 				advance(c, time.Minute)
@@ -148,7 +148,7 @@ func TestRepliesOfNodesNotChosenForFaultsHaveNoFaults(t *testing.T) {
 	for _, kind := range []string{lostReply, stalledReply, pausedReader} {
 		c, a, b := threeServers(firstOf{">test ", 1})
 		require.NoError(t, c.injector.disturb([]string{kind}))
-		c.injector.disturbed.chosen = []*node{b}
+		c.injector.faultPlan.chosen = []*node{b}
 		c.replies.transmit(c.roster.test, a, frame{Kind: shm.FrameDial, At: c.clock.Now, Conn: 1})
 		c.replies.transmit(a, c.roster.test, frame{Kind: shm.FrameData, At: c.clock.Now, Conn: 1, Data: []byte("hi")})
 		require.Empty(t, c.outcome.faults, kind)
@@ -170,7 +170,7 @@ func TestGeneralFaultsHitSingleRepliesOnlyWithGuestsOrWorkloads(t *testing.T) {
 		for _, kind := range []string{"cut", "slow link", "pause"} {
 			c, a, _ := threeServers(firstOf{"disturb/" + kind + "/a>test ", 1}) // Failure files have this label.
 			row.prepare(c)
-			do(t, c, control.Request{Action: row.action, Faults: []string{kind}})
+			mustRequest(t, c, control.Request{Action: row.action, Faults: []string{kind}})
 			c.replies.transmit(c.roster.test, a, frame{Kind: shm.FrameDial, At: c.clock.Now, Conn: 1})
 			f := frame{Kind: shm.FrameData, At: c.clock.Now, Conn: 1, Data: []byte("hi")}
 			c.replies.transmit(a, c.roster.test, f)

@@ -8,12 +8,12 @@ import (
 
 // roster lists the nodes of a cluster, and records whether its test has ended.
 type roster struct {
-	test      *node            // the first node, which runs the test itself
-	nodes     []*node          // in the order in which they were added
-	byAddress map[uint64]*node // includes the previous addresses of nodes that a fault has moved to a new address
-	names     nameService
-	finished  bool // whether the test has ended; its process may still run
-	muted     bool // whether reports leave out the traffic of guests, which then get no delays
+	test        *node            // the first node, which runs the test itself
+	nodes       []*node          // in the order in which they were added
+	byAddress   map[uint64]*node // includes the previous addresses of nodes that a fault has moved to a new address
+	names       nameService
+	finished    bool // whether the test has ended; its process may still run
+	hidesGuests bool // whether reports leave out the traffic of guests, which then get no delays
 }
 
 // named returns the node with a name, or nil.

@@ -45,7 +45,8 @@ type Run struct {
 	// Short, if not nil, allows workloads to end before their maximum duration. The run sets *Short to whether its last
 	// workload ended early and passed.
 	Short *bool
-	// Horizon is the virtual time after which a test that still runs is abandoned with ErrHorizon. 0 means never.
+	// Horizon is the virtual time after which a test that still runs is abandoned with ErrVirtualTimeLimit. 0 means
+	// never.
 	Horizon time.Duration
 	// Holds lists the holds of the Chooser's schedule; see HoldsOf. They begin only if the test asks for holds.
 	Holds []Hold
@@ -55,13 +56,13 @@ type Run struct {
 	InLivelock *bool
 }
 
-// ErrHorizon means that a run was abandoned at its Horizon.
-var ErrHorizon = errors.New("the test has not ended by the horizon of its run")
+// ErrVirtualTimeLimit means that a run was abandoned at its Horizon.
+var ErrVirtualTimeLimit = errors.New("the test has not ended by the horizon of its run")
 
 const (
-	epoch       = shm.Epoch
-	processTime = 24 * time.Hour // longer than the timeout of any run
-	never       = eventqueue.Never
+	epoch        = shm.Epoch
+	noMeterLimit = 24 * time.Hour // longer than the timeout of any run
+	never        = eventqueue.Never
 )
 
 // TestName is the name of the test's own node.
@@ -86,7 +87,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	if r.Test.IgnoresLoad { // the timeout leaves out the waits for a core or a disk
 		c.outcome.cpuLimit = r.Test.Timeout
 	}
-	r.Test.Timeout, r.Test.IgnoresLoad = processTime, false
+	r.Test.Timeout, r.Test.IgnoresLoad = noMeterLimit, false
 	r.shiftClocks()
 	if err := c.add(c.roster.test); err != nil {
 		return overlay.Result{}, err
@@ -95,7 +96,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	if err := c.boot(c.roster.test); err != nil {
 		return overlay.Result{}, err
 	}
-	l.play(ctx)
+	l.runNodes(ctx)
 	c.injector.stop()
 	excused := r.JudgesLeaks && c.net.AwaitsStoppedNode(c.roster.test.Endpoint)
 	h.closeDocker()
@@ -126,7 +127,7 @@ func (r *Run) assemble(ctx context.Context, folder string, cpu *affinity) (*clus
 	clock, all := &eventqueue.Queue{Now: epoch}, &roster{test: newNode(TestName), byAddress: map[uint64]*node{}}
 	draws := &choices{chooser: r.Chooser, streams: map[string]*choice.Stream{}}
 	net := &network.Network{Clock: clock, Label: draws.label, MaxSlow: maxLinkDelay}
-	if r.hasSecondModel() {
+	if r.hasModelUpToSecond() {
 		net.MaxSlow = math.MaxInt64
 	}
 	var rec *record
@@ -139,22 +140,22 @@ func (r *Run) assemble(ctx context.Context, folder string, cpu *affinity) (*clus
 	slow := &delays{run: r, roster: all, choices: draws, outcome: out}
 	c := &cluster{
 		ctx: ctx, run: r, clock: clock, net: net, roster: all, choices: draws, outcome: out, record: rec,
-		injector: faults, delays: slow, triggers: newTriggers(faults), folder: folder, lives: map[string]uint64{},
+		injector: faults, delays: slow, triggers: newTriggers(faults), folder: folder, processCounts: map[string]uint64{},
 		starts:  &firstStarts{injector: faults},
 		replies: &replyFaults{clock: clock, net: net, injector: faults, delays: slow}, affinity: cpu,
 		guests: &guests{ctx: ctx, run: r, roster: all, callers: map[uint64][]frame{}},
 	}
 	h := &controller{c: c, requests: map[uint64][]byte{}}
-	faults.machines, c.toHost = c, h.converse
+	faults.machines, c.toHost = c, h.receiveFrame
 	net.Chooser, net.OnSend, net.OnDrop, net.OnWay = draws.chooser, rec.sent, rec.dropped, c.noteFrame
 	net.Reset()
 	c.replies.reset()
 	return c, &loop{run: r, clock: clock, net: net, roster: all, outcome: out, affinity: cpu, runWindow: c.runWindow}, h
 }
 
-// hasSecondModel reports whether the run replays a stored failure that was found with the second version of the
+// hasModelUpToSecond reports whether the run replays a stored failure that was found with the second version of the
 // simulated machine, or with the first. Such a run keeps the behavior of that version.
-func (r *Run) hasSecondModel() bool { return r.Test.FirstModel || r.Test.SecondModel }
+func (r *Run) hasModelUpToSecond() bool { return r.Test.FirstModel || r.Test.SecondModel }
 
 // testFolder returns the working directory of the test, which has the files that it has written.
 func (r *Run) testFolder() string { return cmp.Or(r.Test.View.Folder, r.Test.Folder) }
@@ -173,22 +174,22 @@ func (r *Run) wallTime(now int64) time.Time { return time.Unix(0, now).Add(r.Tes
 
 // seedOf returns the seed for the random numbers of a node's current process. n.life changes with each restart.
 func (r *Run) seedOf(n *node) uint64 {
-	return choice.Mix(choice.HashString(r.Test.Seed^r.NodeSeed, n.Name), n.life)
+	return choice.Mix(choice.HashString(r.Test.Seed^r.NodeSeed, n.Name), n.incarnation)
 }
 
 // choices has the streams of the choices about faults.
 type choices struct {
-	chooser choice.Chooser
-	streams map[string]*choice.Stream // by kind and label
-	cleared int                       // number of clusters that the test has had before the current cluster
+	chooser         choice.Chooser
+	streams         map[string]*choice.Stream // by kind and label
+	earlierClusters int                       // number of clusters that the test has had before the current cluster
 }
 
 // label makes the name of a node or a choice unique: several subtests may use one name.
 func (c *choices) label(name string) string {
-	if c.cleared == 0 {
+	if c.earlierClusters == 0 {
 		return name
 	}
-	return fmt.Sprintf("%s#%d", name, c.cleared+1)
+	return fmt.Sprintf("%s#%d", name, c.earlierClusters+1)
 }
 
 // choose makes the next choice of a stream.

@@ -39,7 +39,7 @@ func (l *loop) isTestStuck(first, next int64) bool {
 	case test.due() != never || at-test.Ran <= int64(minSilence) || l.net.AwaitsTimeout(test.Endpoint):
 		return false
 	// A replay of a failure from an early version of the simulation keeps that version's rule.
-	case l.run.hasSecondModel():
+	case l.run.hasModelUpToSecond():
 		return first < next
 	}
 	work := l.clock.Step + stepsPerProcess*uint64(len(l.outcome.results))
@@ -51,7 +51,7 @@ func (l *loop) isTestStuck(first, next int64) bool {
 
 // endStuckTest makes the runtime of the test report a deadlock. at is when something would happen next in the cluster.
 func (l *loop) endStuckTest(at int64) {
-	if l.silence.explanation == "" && !l.run.hasSecondModel() { // Older stored failures keep their message and key.
+	if l.silence.explanation == "" && !l.run.hasModelUpToSecond() { // Older stored failures keep their message and key.
 		l.silence.explanation = l.explainSilence(at)
 	}
 	l.roster.test.process.memory.Value.Stuck, l.roster.test.until = 1, l.clock.Now
@@ -100,7 +100,7 @@ func (l *loop) awaitedByTest() string {
 	test := l.roster.test.Endpoint
 	conns := l.net.ConnsOf(test)
 	for _, n := range l.roster.nodes {
-		if len(n.waiting) > 0 {
+		if len(n.exitWaiters) > 0 {
 			awaited = append(awaited, "the exit of the program on "+n.Name)
 		}
 		if slices.ContainsFunc(conns, func(conn *network.Conn) bool { return conn.Peer(test) == n.Endpoint }) {

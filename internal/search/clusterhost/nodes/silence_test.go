@@ -50,7 +50,7 @@ func TestFaultsDoNotKeepAStuckTestAlive(t *testing.T) {
 
 func TestAnEndlessWaitIsExplained(t *testing.T) {
 	c, a, b := threeServers(choice.NewSeeded(1))
-	a.waiting = []func(control.Reply){nil}
+	a.exitWaiters = []func(control.Reply){nil}
 	c.replies.transmit(c.roster.test, b, frame{Kind: shm.FrameDial, At: c.clock.Now, Conn: 1})
 	const awaited = "the exit of the program on a or data from b"
 	require.Contains(t, c.loop.explainSilence(never), "the test waits for "+awaited+", and no node has a timer")
@@ -66,8 +66,8 @@ func TestARunIsAbandonedAtItsHorizon(t *testing.T) {
 	advance(c, 2*time.Second)
 	c.loop.affinity = newAffinity()
 	defer c.loop.affinity.release()
-	c.loop.play(t.Context())
-	require.ErrorIs(t, c.outcome.err, ErrHorizon)
+	c.loop.runNodes(t.Context())
+	require.ErrorIs(t, c.outcome.err, ErrVirtualTimeLimit)
 }
 
 func TestARunThatTimesOutSaysWhatItsNodesAreBusyWith(t *testing.T) {
@@ -80,7 +80,7 @@ func TestARunThatTimesOutSaysWhatItsNodesAreBusyWith(t *testing.T) {
 	require.NoError(t, err)
 	advance(c, 47*time.Second)
 	c.outcome.deadline = time.Time{}
-	c.loop.play(t.Context())
+	c.loop.runNodes(t.Context())
 	require.True(t, c.outcome.timedOut)
 	require.Regexp(t, `after 47s .*\na \(.*: 100\)(\n  installing a snapshot){8}$`, c.loop.silence.explanation)
 }

@@ -65,7 +65,7 @@ func (h *controller) useSQLite(n *node, r control.Request) (reply control.Reply,
 // findSQLite returns the paths of the databases that the programs of a node have created or changed.
 func (c *cluster) findSQLite(n *node) (paths [][]byte, _ error) {
 	var installed []File
-	if c.run.hasLocal(n) {
+	if c.run.hasLocalServers(n) {
 		installed = slices.Concat(c.run.Local.sqliteFiles, c.run.Local.Service.Files)
 	}
 	err := filepath.WalkDir(n.disk.Folder, func(real string, entry fs.DirEntry, err error) error {

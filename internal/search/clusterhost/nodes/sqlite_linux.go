@@ -37,7 +37,7 @@ func (c *cluster) startSQLite(n *node, r control.Request) error {
 		return errors.New("SQLite needs a file and a service")
 	}
 	result := &overlay.Guest{
-		Node: n.Name, Cluster: c.choices.cleared, Started: c.clock.Passed(), Program: sqlite.Database.Name,
+		Node: n.Name, Cluster: c.choices.earlierClusters, Started: c.clock.Passed(), Program: sqlite.Database.Name,
 		Protocol: string(control.SQLite),
 	}
 	n.sqlite = &sqliteNode{sqlite.NewServer(r.Args[0]), r.Args[0], r.Nodes[0]}
@@ -52,13 +52,13 @@ type sqliteRunner struct{ *guestRunner }
 // wait handles the frames of the next window of virtual time. It returns false when the node has stopped.
 func (r sqliteRunner) wait() bool {
 	shared := r.process.memory.Value
-	for inbox := shared.Inbox[:shared.Received]; len(inbox) > 0 && r.granted && !r.stopped; {
+	for inbox := shared.Inbox[:shared.Received]; len(inbox) > 0 && r.mayRun && !r.stopped; {
 		var f frame
 		f, inbox = network.DecodeFrame(inbox)
 		f.At = max(f.At, int64(shared.Now))
 		r.deliver(f)
 	}
-	r.granted, shared.Next = false, never
+	r.mayRun, shared.Next = false, never
 	r.process.err = r.flush()
 	if r.process.err == nil && !r.stopped {
 		return true

@@ -54,7 +54,7 @@ func (c *cluster) observe(n *node, f frame, sent bool) {
 
 // noteUnreachable tells the Service that its program has tried to connect to an address that no node has.
 func (r *Run) noteUnreachable(from *node, address, port uint64) {
-	if !from.isTest() && r.hasLocal(from) && r.Local.Service.Unreachable != nil {
+	if !from.isTest() && r.hasLocalServers(from) && r.Local.Service.Unreachable != nil {
 		r.Local.Service.Unreachable(address, port)
 	}
 }

@@ -24,7 +24,7 @@ type watchdog struct {
 	meter   group.Meter             // measures the time in which an awaited node sleeps in the kernel
 }
 
-func (w *watchdog) begin(p *process) {
+func (w *watchdog) beginWait(p *process) {
 	w.waits.Add(1)
 	w.awaited.Store(p)
 }
@@ -41,7 +41,7 @@ func (w *watchdog) measure(ctx context.Context) {
 			return group.Usage{}
 		}
 		return p.usage()
-	}, processTime)
+	}, noMeterLimit)
 }
 
 // watch looks once a second whether the host still waits for the same window, until ctx ends.
@@ -76,14 +76,14 @@ func (w *watchdog) watch(ctx context.Context) {
 
 // dump ends the process after it has printed the stacks of its goroutines.
 func (p *process) dump() {
-	if started := p.started.Load(); started != nil {
+	if started := p.osProcess.Load(); started != nil {
 		_ = started.Signal(syscall.SIGQUIT)
 	}
 }
 
 // usage returns the state of the process with its children, or the zero value if that is not known.
 func (p *process) usage() group.Usage {
-	if started := p.started.Load(); started != nil {
+	if started := p.osProcess.Load(); started != nil {
 		return group.UsageOf(started.Pid)
 	} else if leader := p.guestLeader.Load(); leader != 0 {
 		return group.UsageOf(int(leader))

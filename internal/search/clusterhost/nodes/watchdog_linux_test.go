@@ -21,8 +21,8 @@ func TestTheSleepOfAnAwaitedNodeIsMeasured(t *testing.T) {
 	require.NoError(t, blocked.Start())
 	var w watchdog
 	var p process
-	p.started.Store(blocked.Process)
-	w.begin(&p)
+	p.osProcess.Store(blocked.Process)
+	w.beginWait(&p)
 	go w.measure(t.Context())
 	require.Eventually(t, func() bool { return w.meter.Slept() > 0 }, time.Minute, 50*time.Millisecond)
 	require.NoError(t, input.Close())

@@ -23,7 +23,7 @@ import (
 type installation struct {
 	*dbwire.Database
 	binaries     [][]string // groups of names; all of PATH is searched for one group before the next
-	distributed  []string   // glob patterns for the paths outside of PATH at which Linux distributions install it
+	distroPaths  []string   // glob patterns for the paths outside of PATH at which Linux distributions install it
 	missing      string     // the error message if it is not installed
 	followsLinks bool       // Resolve symbolic links, because the server's other files are near its real binary.
 	versionArgs  []string
@@ -58,7 +58,7 @@ func (in installation) find() (*Server, error) {
 		n, _ := strconv.Atoi(versionPattern.FindString(path)) // 0 for a path without a version
 		return n
 	}
-	if all := matching(in.distributed); len(all) > 0 {
+	if all := matching(in.distroPaths); len(all) > 0 {
 		return in.inspect(slices.MaxFunc(all, func(a, b string) int { return number(a) - number(b) }))
 	}
 	return nil, errors.New(in.missing)
@@ -90,7 +90,7 @@ var Installed = sync.OnceValues(func() (all []*Server, unusable error) {
 	var names, patterns, seen []string
 	byName := map[string]installation{}
 	for _, in := range installations {
-		patterns = append(patterns, in.distributed...)
+		patterns = append(patterns, in.distroPaths...)
 		for _, name := range slices.Concat(in.binaries...) {
 			names, byName[name] = append(names, name), in
 		}

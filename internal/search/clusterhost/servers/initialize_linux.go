@@ -64,15 +64,15 @@ func (p plain) runEntryPoint(
 		return folder, earlier.log, err
 	}
 	if err = edit(folder); err == nil {
-		// RunAlone runs the server outside of any cluster.
-		err = p.RunAlone(ctx, folder, s.Args, 0, func(server *guest.Alone) (err error) {
+		// RunStandalone runs the server outside of any cluster.
+		err = p.RunStandalone(ctx, folder, s.Args, 0, func(server *guest.Standalone) (err error) {
 			log, err = s.Initialize(server.Dial)
 			return err
 		})
 	}
 	if err == nil && keep {
 		var snapshot *guest.Snapshot // nil after an error, as if none had been kept
-		snapshot, err = guest.Derived("initialized "+key, folder.CopyTo)
+		snapshot, err = guest.CachedSnapshot("initialized "+key, folder.CopyTo)
 		initializations.Lock()
 		defer initializations.Unlock()
 		initializations.kept[key] = initialized{snapshot, log}

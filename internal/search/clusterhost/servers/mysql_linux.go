@@ -19,7 +19,7 @@ import (
 
 var mysqlInstallation = installation{
 	Database: mysql.Database, binaries: [][]string{{"mysqld", "mariadbd"}},
-	distributed: []string{"/usr/sbin/mysqld", "/usr/sbin/mariadbd", "/usr/libexec/mysqld", "/usr/libexec/mariadbd"},
+	distroPaths: []string{"/usr/sbin/mysqld", "/usr/sbin/mariadbd", "/usr/libexec/mysqld", "/usr/libexec/mariadbd"},
 	missing: "neither MySQL nor MariaDB is installed: install the package mariadb-server-core, " +
 		"or add the folder of mysqld or mariadbd to PATH",
 	followsLinks: true, versionArgs: []string{"--no-defaults", "--version"},
@@ -101,7 +101,7 @@ func (p mysqlEngine) migrate(ctx context.Context, args []string, all []migrate.M
 		return nil, err
 	}
 	return guest.Cached(empty, keyOf(args, all), func(f *guest.Folder) error {
-		return p.RunAlone(ctx, f, args, 1, p.inSession(func(session *mysql.Session) error {
+		return p.RunStandalone(ctx, f, args, 1, p.inSession(func(session *mysql.Session) error {
 			if _, err := session.Query("CREATE DATABASE " + control.Database); err != nil {
 				return err
 			}
@@ -111,8 +111,8 @@ func (p mysqlEngine) migrate(ctx context.Context, args []string, all []migrate.M
 }
 
 // inSession returns a function that logs in to a server and calls use with the session.
-func (p mysqlEngine) inSession(use func(*mysql.Session) error) func(*guest.Alone) error {
-	return func(server *guest.Alone) error {
+func (p mysqlEngine) inSession(use func(*mysql.Session) error) func(*guest.Standalone) error {
+	return func(server *guest.Standalone) error {
 		conn, err := server.Dial()
 		if err != nil {
 			return err
@@ -145,7 +145,7 @@ func (p mysqlEngine) empty(ctx context.Context, args []string) (*guest.Snapshot,
 		return !slices.Contains(formatSettings, nameOfMySQLSetting(arg))
 	})
 	return p.newFiles(fmt.Sprint(mysqlAccounts, p.Args, args), func(f *guest.Folder) error {
-		script, mode, await := mysqlAccounts, "--initialize-insecure", (*guest.Alone).Wait
+		script, mode, await := mysqlAccounts, "--initialize-insecure", (*guest.Standalone).Wait
 		if p.Name == nameMariaDB { // MariaDB starts without tables. A login shows that its script has run to the end.
 			tables, err := p.systemTables()
 			if err != nil {
@@ -157,7 +157,7 @@ func (p mysqlEngine) empty(ctx context.Context, args []string) (*guest.Snapshot,
 		if err := f.AppendFile(name, script); err != nil {
 			return err
 		}
-		if err := p.RunAlone(ctx, f, append(args, "--init-file=./"+name, mode), 0, await); err != nil {
+		if err := p.RunStandalone(ctx, f, append(args, "--init-file=./"+name, mode), 0, await); err != nil {
 			return fmt.Errorf("initialize %s: %w", p.Name, err)
 		}
 		return os.Remove(filepath.Join(f.Data(), name))

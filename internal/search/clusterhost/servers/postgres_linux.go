@@ -26,7 +26,7 @@ import (
 
 var postgresInstallation = installation{
 	Database: postgres.Database, binaries: [][]string{{"postgres"}},
-	distributed: []string{"/usr/lib/postgresql/*/bin/postgres", "/usr/pgsql-*/bin/postgres"},
+	distroPaths: []string{"/usr/lib/postgresql/*/bin/postgres", "/usr/pgsql-*/bin/postgres"},
 	missing: "PostgreSQL is not installed: install the package postgresql, " +
 		"or add the folder of the program postgres to PATH",
 	followsLinks: true, versionArgs: []string{"--version"},
@@ -205,7 +205,7 @@ func (p postgresEngine) empty(ctx context.Context, locale dockerapi.Locale) (*gu
 func (p postgresEngine) migrate(
 	ctx context.Context, f *guest.Folder, args []string, database string, all []migrate.Migration,
 ) error {
-	return p.RunAlone(ctx, f, p.WhileMigrating(args), uint64(len(all)), func(server *guest.Alone) error {
+	return p.RunStandalone(ctx, f, p.WhileMigrating(args), uint64(len(all)), func(server *guest.Standalone) error {
 		session, err := p.logIn(server, database)
 		if err != nil {
 			return err
@@ -221,7 +221,7 @@ func (p postgresEngine) migrate(
 	})
 }
 
-func (p postgresEngine) logIn(server *guest.Alone, database string) (*postgres.Session, error) {
+func (p postgresEngine) logIn(server *guest.Standalone, database string) (*postgres.Session, error) {
 	conn, err := server.Dial()
 	if err != nil {
 		return nil, err

@@ -69,7 +69,7 @@ func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err err
 		return err
 	}
 	for _, s := range servers {
-		if s.Snapshot, err = guest.Derived(fmt.Sprint("setup ", savedSetups.Add(1)), s.machine.Save); err != nil {
+		if s.Snapshot, err = guest.CachedSnapshot(fmt.Sprint("setup ", savedSetups.Add(1)), s.machine.Save); err != nil {
 			return fmt.Errorf("save the data of %s after the setup command: %w", s.Program.Name, err)
 		}
 	}

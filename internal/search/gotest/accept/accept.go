@@ -108,7 +108,7 @@ func Last() (last Search, _ error) {
 func Home(ctx context.Context, kept findings.Kept, failures string) (string, error) {
 	folder, err := filepath.Abs(filepath.Dir(kept.Path))
 	path, _, _ := search.TestOf(kept.File.Scenario)
-	if err != nil || strings.HasPrefix(path, search.GroupPrefix) && !shards.IsFolder(folder) {
+	if err != nil || strings.HasPrefix(path, search.GroupPrefix) && !shards.IsShardFolder(folder) {
 		return folder, err
 	}
 	p := gotest.Package{Failures: failures, Folder: search.WorkingFolder()}
@@ -124,7 +124,7 @@ func Home(ctx context.Context, kept findings.Kept, failures string) (string, err
 		}
 	}
 	below, err := filepath.Rel(p.Folder, folder)
-	if err == nil && gotest.CheckFailures(below) == nil && !shards.IsFolder(folder) {
+	if err == nil && gotest.CheckFailureFolder(below) == nil && !shards.IsShardFolder(folder) {
 		return folder, nil
 	}
 	return p.FailureFolder(p.Folder), nil
@@ -185,7 +185,7 @@ func OfTest(folder, scenario string) (failures []explore.File, _ error) {
 // neighbors, which run together in one process.
 func testsOf(scenario string) (tests []string) {
 	path, name, _ := search.TestOf(scenario)
-	names := gotest.Neighbors(name)
+	names := gotest.GroupMembers(name)
 	if names == nil {
 		names = strings.Split(name, "/")[:1]
 	}

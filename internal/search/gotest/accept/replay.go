@@ -57,7 +57,7 @@ func (r *Replayer) Replay(
 	ctx context.Context, suite search.Suite, kept findings.Kept, seen verdict.Samples,
 ) (Replay, error) {
 	c := settings.Read(kept.File.Config)
-	switch with, err := run.WithOf(kept.File); {
+	switch with, err := run.RecordedServers(kept.File); {
 	case err != nil:
 		return Replay{}, search.ErrorIn(kept.Path, err)
 	case c.Loop != "": // the failure was found by repeating plain go test, and has no schedule

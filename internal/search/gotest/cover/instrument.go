@@ -150,19 +150,19 @@ func (in instrumenter) replaceFile(path string, text []byte) error {
 	return os.WriteFile(in.replace[path], text, 0o600)
 }
 
-// variable is the name under which the cover tool declares the counters of a file. withCalls reuses it as the name of
-// an import.
-const variable = "windtunnel_cover_"
+// coverIdentifier is the name under which the cover tool declares the counters of a file. withCalls reuses it as the
+// name of an import.
+const coverIdentifier = "windtunnel_cover_"
 
 func (in instrumenter) runTool(path string) ([]byte, error) {
-	return gotool.Output(exec.CommandContext(in.ctx, in.tool, "-mode=set", "-var="+variable, path))
+	return gotool.Output(exec.CommandContext(in.ctx, in.tool, "-mode=set", "-var="+coverIdentifier, path))
 }
 
 // These patterns match what the cover tool adds: a line directive, a statement in each block, and a declaration with
 // the position and the number of statements of each block.
 var (
-	counter     = regexp.MustCompile(variable + `\.Count\[(\d+)\] = 1`)
-	declaration = []byte("\nvar " + variable + " = struct {")
+	counter     = regexp.MustCompile(coverIdentifier + `\.Count\[(\d+)\] = 1`)
+	declaration = []byte("\nvar " + coverIdentifier + " = struct {")
 	rangeRow    = regexp.MustCompile(`(?m)^\t\t(\d+), (\d+), (0x[0-9a-f]+), // \[\d+\]$`)
 	countRow    = regexp.MustCompile(`(?m)^\t\t(\d+), // \d+$`)
 
@@ -202,7 +202,7 @@ func withCalls(counted []byte, first int) ([]byte, error) {
 		return nil, errOtherTool
 	}
 	code = counter.ReplaceAllFunc(code, func(statement []byte) []byte {
-		return fmt.Appendf(nil, "%s.SeededCover(%d)", variable, first+number(counter.FindSubmatch(statement)[1]))
+		return fmt.Appendf(nil, "%s.SeededCover(%d)", coverIdentifier, first+number(counter.FindSubmatch(statement)[1]))
 	})
 	positions := token.NewFileSet()
 	head, err := parser.ParseFile(positions, "", code, parser.PackageClauseOnly)
@@ -210,5 +210,5 @@ func withCalls(counted []byte, first int) ([]byte, error) {
 		return nil, err
 	}
 	end := positions.Position(head.Name.End()).Offset
-	return slices.Insert(code, end, []byte("; import "+variable+` "runtime"`)...), nil
+	return slices.Insert(code, end, []byte("; import "+coverIdentifier+` "runtime"`)...), nil
 }

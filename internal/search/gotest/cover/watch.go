@@ -17,8 +17,8 @@ func Watch(o overlay.Overlay, lines []probe.Line, scratch string) (overlay.Overl
 		return o, nil, err
 	}
 	placed, err := probe.Replace(replace, lines, scratch, probe.Code{
-		Imports: "import " + variable + ` "runtime"`,
-		Call:    func(i int) string { return variable + ".SeededCover(" + strconv.Itoa(i) + ")" },
+		Imports: "import " + coverIdentifier + ` "runtime"`,
+		Call:    func(i int) string { return coverIdentifier + ".SeededCover(" + strconv.Itoa(i) + ")" },
 	})
 	if err != nil {
 		return o, nil, err

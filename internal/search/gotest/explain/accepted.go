@@ -118,8 +118,8 @@ func excerpt(message, other string, width int) string {
 	return string(text)
 }
 
-// HasOtherValues records in the finding that its message differs from an accepted message only in values.
-func (f *Finding) HasOtherValues(accepted string) {
+// MarkOtherValues records in the finding that its message differs from an accepted message only in values.
+func (f *Finding) MarkOtherValues(accepted string) {
 	const width = 80
 	remark := "the accepted failure has never had these values; its message: " +
 		excerpt(accepted, MessageOf(f.Module, f.Failure), width)

@@ -18,7 +18,7 @@ type attempt struct {
 func (a attempt) environment() []string {
 	var env []string
 	for i, p := range a.pauses {
-		skip, times := p.passes()
+		skip, times := p.sleepPasses()
 		env = append(env, fmt.Sprintf("%s%d=%d %d %d", sleepVariable, i, p.length.Milliseconds(), skip, times))
 	}
 	if a.oneCPU {
@@ -30,7 +30,7 @@ func (a attempt) environment() []string {
 // sleepsFor returns the longest total time that the pauses can sleep.
 func (a attempt) sleepsFor() (sum time.Duration) {
 	for _, p := range a.pauses {
-		_, times := p.passes()
+		_, times := p.sleepPasses()
 		sum += p.length * time.Duration(times)
 	}
 	return sum
@@ -54,7 +54,7 @@ func attempts(pauses []pause) []attempt {
 	}
 	// Also try a sleep in only one pass through a line: if all goroutines sleep there, none overtakes another.
 	once := func(p *pause) { p.once = true }
-	all, delays := []attempt{{pauses: pauses}}, len(sleeping(pauses)) > 0
+	all, delays := []attempt{{pauses: pauses}}, len(sleepSites(pauses)) > 0
 	if delays {
 		all = append(all, attempt{pauses: changed(pauses, once)})
 	}
@@ -62,8 +62,8 @@ func attempts(pauses []pause) []attempt {
 	// If the failure needs no delay, the rival's late arrival is what makes the test fail.
 	for i := range pauses {
 		if pauses[i].rival {
-			late := changed(pauses, func(p *pause) { p.length += nativeSleep })
-			late[i].length = nativeSleep
+			late := changed(pauses, func(p *pause) { p.length += defaultSleep })
+			late[i].length = defaultSleep
 			all = append(all, attempt{pauses: late}, attempt{pauses: changed(late, once)})
 		}
 	}
@@ -80,9 +80,9 @@ func attempts(pauses []pause) []attempt {
 func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirmation {
 	best, mostFailed := attempt{pauses: pauses}, 0
 	for _, a := range attempts(pauses) {
-		tried := try(a, nativeTries)
-		if tried.always() {
-			return try(a, nativeRuns)
+		tried := try(a, runsPerAttempt)
+		if tried.alwaysFails() {
+			return try(a, finalRuns)
 		}
 		if tried.Failed > mostFailed {
 			best, mostFailed = a, tried.Failed
@@ -96,12 +96,12 @@ func confirm(pauses []pause, try func(a attempt, runs int) Confirmation) Confirm
 		}
 	}
 	fails := func(selected map[int]bool) bool {
-		return try(attempt{pauses: scheduled(pauses, selected)}, nativeTries).always()
+		return try(attempt{pauses: withOrderedSleeps(pauses, selected)}, runsPerAttempt).alwaysFails()
 	}
 	if len(turns) > 0 && fails(turns) {
-		best = attempt{pauses: scheduled(pauses, fewestTurns(turns, fails))}
+		best = attempt{pauses: withOrderedSleeps(pauses, fewestTurns(turns, fails))}
 	}
-	return try(best, nativeRuns)
+	return try(best, finalRuns)
 }
 
 // fewestTurns shrinks the set needed, which selects the pauses with which the test fails. It removes pauses as long as
@@ -122,14 +122,14 @@ func fewestTurns(needed map[int]bool, fails func(selected map[int]bool) bool) ma
 	return needed
 }
 
-// sleeping returns the places of the pauses that have a sleep, without duplicates.
-func sleeping(pauses []pause) []Slept {
-	var places []Slept
+// sleepSites returns the places of the pauses that have a sleep, without duplicates.
+func sleepSites(pauses []pause) []SleepSite {
+	var places []SleepSite
 	for _, p := range pauses {
-		known := slices.ContainsFunc(places, func(s Slept) bool { return s.Place == p.place })
+		known := slices.ContainsFunc(places, func(s SleepSite) bool { return s.Place == p.place })
 		if p.length > 0 && !known {
-			skip, times := p.passes()
-			places = append(places, Slept{p.place, p.length.Milliseconds(), skip + 1, skip + times})
+			skip, times := p.sleepPasses()
+			places = append(places, SleepSite{p.place, p.length.Milliseconds(), skip + 1, skip + times})
 		}
 	}
 	return places

@@ -31,8 +31,8 @@ type block struct {
 	lines []screen.Line
 }
 
-// whole adds a line that must not be wrapped, because scripts read it or users copy it.
-func (b *block) whole(tone screen.Tone, text string) {
+// addUnwrapped adds a line that must not be wrapped, because scripts read it or users copy it.
+func (b *block) addUnwrapped(tone screen.Tone, text string) {
 	b.lines = append(b.lines, screen.Line{Text: text, Tone: tone})
 }
 
@@ -46,14 +46,14 @@ func (b *block) add(tone screen.Tone, text string) {
 			folded = append(folded[:maxFolded-1], textfmt.Clip(folded[maxFolded-1]+" …", b.width))
 		}
 		for _, part := range folded {
-			b.whole(tone, part)
+			b.addUnwrapped(tone, part)
 		}
 	}
 }
 
-// part adds the text that write produces, which is a part of the long form. If the text has more than limit lines, part
-// leaves out the middle.
-func (b *block) part(limit int, write func(*strings.Builder)) {
+// addClipped adds the text that write produces, which is a part of the long form. If the text has more than limit
+// lines, part leaves out the middle.
+func (b *block) addClipped(limit int, write func(*strings.Builder)) {
 	var text strings.Builder
 	write(&text)
 	part := block{width: b.width}
@@ -73,9 +73,9 @@ func (f Finding) Brief(width int) []screen.Line {
 		f.briefAccepted(b)
 		return b.lines
 	}
-	b.whole(f.tone(), f.title())
+	b.addUnwrapped(f.tone(), f.title())
 	b.add(screen.Plain, f.Key)
-	if f.isComparison() {
+	if f.isFaultFreeRace() {
 		f.briefGroup(b)
 		f.briefReproduction(b)
 		return b.lines
@@ -84,7 +84,7 @@ func (f Finding) Brief(width int) []screen.Line {
 	if f.Note != "" {
 		b.add(screen.Plain, fmt.Sprintf("  %s: %s", account.Doubtful, f.Note))
 	}
-	b.part(maxMessageLines, func(w *strings.Builder) { indent(w, f.BriefMessage()) })
+	b.addClipped(maxMessageLines, func(w *strings.Builder) { indent(w, f.BriefMessage()) })
 	if f.Note == "" {
 		f.briefCause(b)
 	}
@@ -94,7 +94,7 @@ func (f Finding) Brief(width int) []screen.Line {
 
 // briefAccepted adds the report of an accepted failure.
 func (f Finding) briefAccepted(b *block) {
-	b.whole(screen.Plain, f.title())
+	b.addUnwrapped(screen.Plain, f.title())
 	if f.Messages == nil {
 		first, _, _ := strings.Cut(f.BriefMessage(), "\n")
 		b.add(screen.Faint, fmt.Sprintf("  %s: %s (accepted: %s)", f.Key, textfmt.Clip(first, b.width), f.Accepted))
@@ -121,20 +121,20 @@ func (f Finding) tone() screen.Tone {
 
 // briefCause adds the faults and delays that the failure needs, and the steps that lead to it.
 func (f Finding) briefCause(b *block) {
-	b.part(maxOutputLines, f.surroundings)
-	b.part(maxOutputLines, f.alsoIn)
-	b.part(maxAnomalyLines, func(w *strings.Builder) { f.Anomaly.Essential().Print(w) })
-	b.part(maxFaultLines, f.machines)
-	b.part(2*maxStatements+2, f.Statements.Essential(maxStatements).Print)
-	b.part(maxFaultLines, func(w *strings.Builder) { f.Conditions.Print(w) })
+	b.addClipped(maxOutputLines, f.writeRelatedTests)
+	b.addClipped(maxOutputLines, f.writeAlsoIn)
+	b.addClipped(maxAnomalyLines, func(w *strings.Builder) { f.Anomaly.Essential().Print(w) })
+	b.addClipped(maxFaultLines, f.writeFaults)
+	b.addClipped(2*maxStatements+2, f.Statements.Essential(maxStatements).Print)
+	b.addClipped(maxFaultLines, func(w *strings.Builder) { f.Conditions.Print(w) })
 	if !f.showsSteps() || !f.hasDelayedStep() {
 		f.briefDelays(b)
 	}
 	if f.showsSteps() {
-		b.whole(screen.Plain, "what happens:")
+		b.addUnwrapped(screen.Plain, "what happens:")
 		b.lines = append(b.lines, stepLines(narrative.Essentials(f.Steps, f.Test), b.width)...)
 	}
-	b.part(maxCallerLines, f.callers)
+	b.addClipped(maxCallerLines, f.writeCallers)
 	// How long a goroutine is delayed matters only if a timeout may end meanwhile.
 	if at := slices.IndexFunc(f.Delays, func(d narrative.Delay) bool {
 		return d.Deadline || d.Timers && f.Kind == Timing
@@ -144,9 +144,9 @@ func (f Finding) briefCause(b *block) {
 	if f.EndedNode != "" || !f.showsSteps() && len(f.Machines) == 0 && f.Statements == nil {
 		last := f
 		last.LastLines, last.Log = f.LastLines[max(0, len(f.LastLines)-maxOutputLines):], ""
-		b.part(maxFaultLines, last.logs)
+		b.addClipped(maxFaultLines, last.writeLastLines)
 	}
-	b.add(screen.Strong, f.Evidence())
+	b.add(screen.Strong, f.TimingHint())
 	b.add(screen.Plain, f.Remark)
 	if f.Inexact {
 		b.add(screen.Plain, notExact)
@@ -158,7 +158,7 @@ func (f Finding) briefCause(b *block) {
 		loop.Output = gotest.LastLines(loop.Output, maxMessageLines)
 		loop.write(text, f.Kind)
 		for line := range strings.Lines(text.String()) {
-			b.whole(screen.Plain, strings.TrimSuffix(line, "\n"))
+			b.addUnwrapped(screen.Plain, strings.TrimSuffix(line, "\n"))
 		}
 	}
 }
@@ -167,7 +167,7 @@ func (f Finding) briefCause(b *block) {
 // statements explain more than the steps if no goroutine was delayed, or if the statements show an anomaly.
 func (f Finding) showsSteps() bool {
 	return len(f.Steps) > 0 && len(f.Delays) <= narrative.MaxDelays && f.Counts() &&
-		(f.hasDelayedStep() && f.Statements.IsSilent() || len(f.Machines) == 0 && f.Statements == nil)
+		(f.hasDelayedStep() && f.Statements.ShowNoCause() || len(f.Machines) == 0 && f.Statements == nil)
 }
 
 func (f Finding) hasDelayedStep() bool {
@@ -212,19 +212,19 @@ func (f Finding) briefReproduction(b *block) {
 		b.add(screen.Plain, "not tried with plain go test: "+f.NotTried)
 	}
 	if f.Plain != nil {
-		b.whole(screen.Plain, f.Plain.String())
+		b.addUnwrapped(screen.Plain, f.Plain.String())
 	}
 	if f.Curl != "" {
-		b.whole(screen.Command, "try it on a real server: sh "+f.Curl)
+		b.addUnwrapped(screen.Command, "try it on a real server: sh "+f.Curl)
 	}
 	if f.Page != "" && f.HasCluster() {
-		b.whole(screen.Plain, "see: "+f.Page)
+		b.addUnwrapped(screen.Plain, "see: "+f.Page)
 	}
-	if line := f.variables(); line != "" {
-		b.whole(screen.Plain, line)
+	if line := f.variablesHint(); line != "" {
+		b.addUnwrapped(screen.Plain, line)
 	}
 	if f.Replay != "" {
-		b.whole(screen.Command, "replay: "+f.Replay)
+		b.addUnwrapped(screen.Command, "replay: "+f.Replay)
 	}
 }
 
@@ -237,7 +237,7 @@ var stepTones = map[narrative.Mark]screen.Tone{
 // file and line. The notes of a step move to a line of their own if too little of the text would remain.
 func stepLines(steps []narrative.Step, width int) (lines []screen.Line) {
 	const minText = 20
-	steps = slices.CompactFunc(steps, repeats)
+	steps = slices.CompactFunc(steps, sameText)
 	names, places := make([]string, len(steps)), make([]string, len(steps))
 	for i, s := range steps {
 		names[i], places[i] = textfmt.Clip(s.Goroutine, width/4), s.Place.String()

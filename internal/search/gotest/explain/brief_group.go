@@ -13,7 +13,7 @@ import (
 // requests, the table cells that differ, and the racing statements.
 func (f Finding) briefGroup(b *block) {
 	const maxLines, maxRacing = 7, 4
-	b.part(maxLines, func(w *strings.Builder) {
+	b.addClipped(maxLines, func(w *strings.Builder) {
 		for _, line := range joinOrders(strings.Split(f.BriefMessage(), "\n")) {
 			switch {
 			case strings.HasPrefix(line, "the response to ") && strings.Contains(f.Message, "\ntable "):
@@ -24,14 +24,14 @@ func (f Finding) briefGroup(b *block) {
 			}
 		}
 	})
-	b.part(maxOutputLines, f.alsoIn)
-	b.part(3*maxRacing+3, f.Statements.Essential(maxRacing).Print)
+	b.addClipped(maxOutputLines, f.writeAlsoIn)
+	b.addClipped(3*maxRacing+3, f.Statements.Essential(maxRacing).Print)
 	b.add(screen.Plain, f.Remark)
 }
 
-// isComparison reports whether windtunnel races has found the failure without a fault or a crash, so that its
+// isFaultFreeRace reports whether windtunnel races has found the failure without a fault or a crash, so that its
 // statements explain it.
-func (f Finding) isComparison() bool {
+func (f Finding) isFaultFreeRace() bool {
 	return f.Curl != "" && f.Statements != nil && f.EndedNode == "" && f.Note == "" && !f.Inexact && !f.showsSteps()
 }
 

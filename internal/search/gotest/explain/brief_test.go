@@ -21,7 +21,7 @@ func TestOnlyAShrunkFailureNamesATimerOfTheTest(t *testing.T) {
 	f.Remark, f.NotTried, f.Delays = "not shrunk: no time", "no time", make([]narrative.Delay, 1)
 	require.Contains(t, screen.Text(f.Brief(screen.MaxWidth)), f.Remark)
 	for _, f := range []Finding{f, {Kind: Timing}, {Kind: Crash, Key: "panic at q.go:3"}} {
-		require.Zero(t, f.Evidence())
+		require.Zero(t, f.TimingHint())
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/narrative"
 )
 
-// machines writes the faults that were injected into the simulated machines and the network of a cluster.
-func (f Finding) machines(b *strings.Builder) {
+// writeFaults writes the faults that were injected into the simulated machines and the network of a cluster.
+func (f Finding) writeFaults(b *strings.Builder) {
 	if len(f.Machines) == 0 {
 		return
 	}
@@ -70,8 +70,8 @@ func withLine(text string, p gotest.Place) string {
 // maxLost is how many lost disk changes a report lists for each power cut. It lists at most three for each file.
 const maxLost = 24
 
-// logs lists what the nodes have printed last.
-func (f Finding) logs(b *strings.Builder) {
+// writeLastLines lists what the nodes have printed last.
+func (f Finding) writeLastLines(b *strings.Builder) {
 	if len(f.LastLines) > 0 {
 		b.WriteString("last output of its nodes:\n")
 	}

@@ -26,7 +26,7 @@ func TestReportsListTheFaultsThatHadAnEffect(t *testing.T) {
 			},
 		},
 	}}
-	a := described("/module", r)
+	a := describeResult("/module", r)
 	require.True(t, a.HasDisksToKeep())
 	text := Finding{Machines: a.Machines, Disks: "testdata/failures/x.disks"}.Text()
 	require.Contains(t, text, `what goes wrong on its machines:
@@ -47,7 +47,7 @@ func TestManyThreadDelaysTakeOneLine(t *testing.T) {
 		at := time.Duration(i+1) * time.Second
 		r.Faults = append(r.Faults, overlay.Fault{Kind: "delayed thread", Node: "a", At: at, Text: "one", Effects: 1})
 	}
-	text := Finding{Machines: described("/module", r).Machines}.Text()
+	text := Finding{Machines: describeResult("/module", r).Machines}.Text()
 	require.Contains(t, text, `what goes wrong on its machines:
   a after 1s: its threads are delayed 5 times, the last time after 5s
   b after 2s: its thread 7 is delayed
@@ -63,7 +63,7 @@ func TestDisksAreKeptUnlessOnlyDatabasesLosePower(t *testing.T) {
 			Faults: []overlay.Fault{{Kind: "power cut", Node: "a", Effects: 1}},
 			Guests: []overlay.Guest{{Node: "a", Protocol: protocol}},
 		}
-		require.Equal(t, want, described("/module", r).HasDisksToKeep(), protocol)
+		require.Equal(t, want, describeResult("/module", r).HasDisksToKeep(), protocol)
 	}
 }
 

@@ -35,7 +35,7 @@ func Describe(
 	}
 	switch {
 	case len(a.Delays) > 0:
-		if r, err := logged(ctx, t, withoutDelays(choices)); err == nil && r.Failure == nil {
+		if r, err := runWithLog(ctx, t, withoutDelays(choices)); err == nil && r.Failure == nil {
 			a.Compare(r.Result)
 		}
 	// Usual reports whether the run has the conditions of the baseline. A data race names its two lines by itself.
@@ -50,8 +50,8 @@ func Describe(
 	return a, nil
 }
 
-// logged runs a test with choices, and logs its operations.
-func logged(ctx context.Context, t run.Test, choices explore.Choices) (run.Result, error) {
+// runWithLog runs a test with choices, and logs its operations.
+func runWithLog(ctx context.Context, t run.Test, choices explore.Choices) (run.Result, error) {
 	return t.Run(ctx, run.Options{Chooser: choice.NewReplayer(choices, nil), Describe: true, Operations: true})
 }
 
@@ -89,7 +89,7 @@ func findRemedy(
 		moved := r.Failure != nil && verdict.IsWrongResult(r.Failure) && len(failing) > 1 &&
 			firstFailed(r.Result) != subtest
 		if err == nil && (passes || moved) {
-			if r, err = logged(ctx, t, with); err == nil &&
+			if r, err = runWithLog(ctx, t, with); err == nil &&
 				(passes || !slices.Contains(narrative.FailingGoroutines(r.Result), failing[0])) {
 				return r, true
 			}

@@ -20,16 +20,16 @@ import (
 
 // Confirmation says whether a failure also occurs under plain go test, with a real sleep where a goroutine was delayed.
 type Confirmation struct {
-	Places []Slept `json:"places"`
-	OneCPU bool    `json:"one_cpu,omitempty"` // The runs had GOMAXPROCS=1.
-	Runs   int     `json:"runs"`
-	Failed int     `json:"failed"` // the number of runs that have failed in the same way
+	Places []SleepSite `json:"places"`
+	OneCPU bool        `json:"one_cpu,omitempty"` // The runs had GOMAXPROCS=1.
+	Runs   int         `json:"runs"`
+	Failed int         `json:"failed"` // the number of runs that have failed in the same way
 	// Collects reports that garbage was collected at each sleep.
 	Collects bool `json:"collects,omitempty"`
 }
 
-// Slept is a line of the source at which a sleep was inserted.
-type Slept struct {
+// SleepSite is a line of the source at which a sleep was inserted.
+type SleepSite struct {
 	gotest.Place
 	Milliseconds int64 `json:"sleep_ms"`
 	// The executions of the line, its passes, are numbered from 1. The passes from FirstPass to LastPass sleep.
@@ -38,7 +38,7 @@ type Slept struct {
 }
 
 // String returns the place, and which passes through the line sleep. It omits the passes if they begin with the first.
-func (s Slept) String() string {
+func (s SleepSite) String() string {
 	switch {
 	case s.FirstPass == s.LastPass:
 		return fmt.Sprintf("%s (pass %d only)", s.Place, s.FirstPass)
@@ -50,7 +50,7 @@ func (s Slept) String() string {
 
 // String describes the result as a sentence.
 func (c Confirmation) String() string {
-	text := "plain go test, with " + sleeps(c.Places)
+	text := "plain go test, with " + formatSleeps(c.Places)
 	if len(c.Places) == 0 {
 		text = "plain go test, as it is"
 	}
@@ -74,10 +74,10 @@ func (c Confirmation) String() string {
 	return text + fmt.Sprintf("%d of %d runs fail in the same way", c.Failed, c.Runs)
 }
 
-// sleeps lists where a test sleeps: "a sleep of 20ms at a.go:1 and b.go:2", or "sleeps of 20ms at a.go:1 and 40ms at
-// b.go:2".
-func sleeps(places []Slept) string {
-	same := !slices.ContainsFunc(places, func(s Slept) bool { return s.Milliseconds != places[0].Milliseconds })
+// formatSleeps lists where a test sleeps: "a sleep of 20ms at a.go:1 and b.go:2", or "sleeps of 20ms at a.go:1 and 40ms
+// at b.go:2".
+func formatSleeps(places []SleepSite) string {
+	same := !slices.ContainsFunc(places, func(s SleepSite) bool { return s.Milliseconds != places[0].Milliseconds })
 	var all []string
 	for i, s := range places {
 		if same && i > 0 {
@@ -95,16 +95,16 @@ func sleeps(places []Slept) string {
 // confirmed reports whether at least half of the runs fail.
 func (c Confirmation) confirmed() bool { return c.Failed > 0 && 2*c.Failed >= c.Runs }
 
-// always reports whether there were runs, and all of them fail.
-func (c Confirmation) always() bool { return c.Failed > 0 && c.Failed == c.Runs }
+// alwaysFails reports whether there were runs, and all of them fail.
+func (c Confirmation) alwaysFails() bool { return c.Failed > 0 && c.Failed == c.Runs }
 
 // Limits of a confirmation. It tries several attempts, each a choice of sleeps, and then repeats the best attempt in
 // the final runs. "Native" means under plain go test.
 const (
-	nativeSleep = 20 * time.Millisecond // the usual length of an inserted sleep
-	nativeRuns  = 20                    // the number of final runs
-	// nativeTries is the number of runs that judge an attempt. An attempt ends early once two runs have passed.
-	nativeTries = 4
+	defaultSleep = 20 * time.Millisecond // the usual length of an inserted sleep
+	finalRuns    = 20                    // the number of final runs
+	// runsPerAttempt is the number of runs that judge an attempt. An attempt ends early once two runs have passed.
+	runsPerAttempt = 4
 	// nativeTimeout is the time for one run, in addition to its waits and sleeps.
 	nativeTimeout = 5 * time.Second
 	// The attempts get a third of the time budget for the failure, within these bounds. The final runs get half as much
@@ -143,17 +143,17 @@ func (x Explainer) Confirm(
 	pauses := pausesOf(t.Package, a)
 	built, err := x.buildNative(ctx, t.Package, folder, pauses, more)
 	if err != nil && ctx.Err() == nil {
-		pauses = simplified(t.Package, pauses)
+		pauses = simplifyPauses(t.Package, pauses)
 		built, err = x.buildNative(ctx, t.Package, folder, pauses, more)
 	}
 	if err != nil {
 		return Confirmation{}, err
 	}
 	symptom := verdict.SymptomOf(cause)
-	built.position = libraryPosition(t.Package, cause)
+	built.failureLine = libraryPosition(t.Package, cause)
 	built.reportsLeaks, built.reportsHangs = leaks, symptom == verdict.Deadlock || symptom == verdict.OutOfSteps
 	if _, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
-		built.until = func(output []byte) bool { return verdict.Logged(output, cause.Key) }
+		built.endsRun = func(output []byte) bool { return verdict.Logged(output, cause.Key) }
 	}
 	var env []string
 	if a.Collected { // garbage was collected during a delay
@@ -161,9 +161,9 @@ func (x Explainer) Confirm(
 	}
 	r := plainRunner{
 		fails: func(tried attempt) bool {
-			t.Timeout = nativeTimeout + 2*waitOf(a, cause) + tried.sleepsFor()
+			t.Timeout = nativeTimeout + 2*realWaitOf(a, cause) + tried.sleepsFor()
 			plain := built.run(ctx, t, append(tried.environment(), env...))
-			if built.until != nil {
+			if built.endsRun != nil {
 				return plain.Shows(t.Package, cause, nil)
 			}
 			return plain.Shows(t.Package, cause, a.Run.Output)
@@ -188,18 +188,18 @@ type plainRunner struct {
 	tried int                // the number of attempts so far
 }
 
-// try runs the test with an attempt at most runs times. If runs is nativeRuns, these are the final runs, which have
+// try runs the test with an attempt at most runs times. If runs is finalRuns, these are the final runs, which have
 // their own time limit.
 func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation {
-	c, until := Confirmation{Places: sleeping(a.pauses), OneCPU: a.oneCPU}, r.until
-	if runs == nativeRuns {
+	c, until := Confirmation{Places: sleepSites(a.pauses), OneCPU: a.oneCPU}, r.until
+	if runs == finalRuns {
 		if r.first != nil {
 			return *r.first
 		}
 		until = time.Now().Add(r.limit / 2)
 	}
-	for c.Runs < runs && ctx.Err() == nil && (runs == nativeRuns || c.Runs-c.Failed < 2) {
-		if time.Now().After(until) && (c.Runs > 0 || r.tried > 0 && runs != nativeRuns) {
+	for c.Runs < runs && ctx.Err() == nil && (runs == finalRuns || c.Runs-c.Failed < 2) {
+		if time.Now().After(until) && (c.Runs > 0 || r.tried > 0 && runs != finalRuns) {
 			break
 		}
 		c.Runs++
@@ -214,9 +214,9 @@ func (r *plainRunner) try(ctx context.Context, a attempt, runs int) Confirmation
 	return c
 }
 
-// waitOf returns for how long a test must wait in real time to show a failure. For a hang, that is the duration of the
-// passing run plus the delays, however long the failing run's timers go on in the simulation.
-func waitOf(a narrative.Narrative, cause *explore.Failure) time.Duration {
+// realWaitOf returns for how long a test must wait in real time to show a failure. For a hang, that is the duration of
+// the passing run plus the delays, however long the failing run's timers go on in the simulation.
+func realWaitOf(a narrative.Narrative, cause *explore.Failure) time.Duration {
 	if failedAt, hangs := hangsAfterCheck(a.Run); hangs && verdict.IsWrongResult(cause) {
 		return failedAt
 	}
@@ -239,8 +239,8 @@ func cannotConfirm(t run.Test, a narrative.Narrative, cause *explore.Failure) er
 		return errors.New("its nodes need `windtunnel test`")
 	case a.Run.UsesEthernet:
 		return errors.New("it uses the address of eth0, and an isolated run has only loopback")
-	case waitOf(a, cause) > maxWait && !t.Programs: // Programs of sim/ops have virtual time under plain go test, too.
-		return fmt.Errorf("it waits for %v, in real time", waitOf(a, cause).Round(time.Second))
+	case realWaitOf(a, cause) > maxWait && !t.Programs: // Programs of sim/ops have virtual time under plain go test, too.
+		return fmt.Errorf("it waits for %v, in real time", realWaitOf(a, cause).Round(time.Second))
 	case len(a.Run.Delays) == 0 && len(a.ShortReads) > 0:
 		return errors.New("it cannot split a write")
 	case len(a.Run.Delays) == 0 && !a.Began.IsZero(): // the run began at another time than the default

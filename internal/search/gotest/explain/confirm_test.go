@@ -166,35 +166,35 @@ func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 	lock := func(goroutine, number uint32, kind overlay.Kind, line int) overlay.Taken {
 		return point(goroutine, number, kind, "sync.(*Mutex).Lock", file, line)
 	}
-	a := described(module, overlay.Result{
+	a := describeResult(module, overlay.Result{
 		Delays: []overlay.Taken{lock(writer, 1, overlay.Yield, 31), lock(reader, 2, overlay.Yield, 52)},
 		Events: []overlay.Taken{
 			lock(writer, 1, 0, 31), lock(reader, 1, 0, 36), lock(reader, 2, 0, 52), lock(writer, 2, 0, 33),
 		},
 	})
 	pauses := pausesOf(inModule(module), a)
-	require.Equal(t, "a sleep of 20ms at cache.go:31 and cache.go:52", sleeps(sleeping(pauses)),
+	require.Equal(t, "a sleep of 20ms at cache.go:31 and cache.go:52", formatSleeps(sleepSites(pauses)),
 		"at first, only the delays have sleeps")
-	all := scheduled(pauses, map[int]bool{2: true, 3: true})
-	require.Equal(t, "sleeps of 20ms at cache.go:31 and 40ms at cache.go:52", sleeps(sleeping(all)))
-	require.Equal(t, "a sleep of 20ms at cache.go:52", sleeps(sleeping(scheduled(pauses, map[int]bool{3: true}))))
+	all := withOrderedSleeps(pauses, map[int]bool{2: true, 3: true})
+	require.Equal(t, "sleeps of 20ms at cache.go:31 and 40ms at cache.go:52", formatSleeps(sleepSites(all)))
+	require.Equal(t, "a sleep of 20ms at cache.go:52", formatSleeps(sleepSites(withOrderedSleeps(pauses, map[int]bool{3: true}))))
 }
 
 func TestSleepsAlsoCoverLoopIterationsNearTheDelayedOne(t *testing.T) {
 	at := gotest.Place{File: "a.go", Line: 1}
 	for want, p := range map[string]pause{
-		"a.go:1":                     {pass: 19, length: nativeSleep},
-		"a.go:1 (passes 491 to 510)": {pass: 500, length: nativeSleep},
-		"a.go:1 (pass 4 only)":       {pass: 3, length: nativeSleep, once: true},
+		"a.go:1":                     {pass: 19, length: defaultSleep},
+		"a.go:1 (passes 491 to 510)": {pass: 500, length: defaultSleep},
+		"a.go:1 (pass 4 only)":       {pass: 3, length: defaultSleep, once: true},
 		"a.go:1 (pass 3 only)":       {pass: 2, length: 10 * time.Second},
 	} {
 		p.place = at
-		require.Equal(t, want, sleeping([]pause{p})[0].String())
+		require.Equal(t, want, sleepSites([]pause{p})[0].String())
 	}
 }
 
 func TestMoreAttemptsAreTriedAfterAnAttemptPasses(t *testing.T) {
-	delay := pause{place: gotest.Place{File: "a.go", Line: 1}, length: nativeSleep}
+	delay := pause{place: gotest.Place{File: "a.go", Line: 1}, length: defaultSleep}
 	// A rival is an operation that overtakes the delayed goroutine.
 	rival := pause{place: gotest.Place{File: "a.go", Line: 2}, rival: true}
 	for want, c := range map[string]struct {
@@ -211,7 +211,7 @@ func TestMoreAttemptsAreTriedAfterAnAttemptPasses(t *testing.T) {
 		r := plainRunner{fails: c.fails, limit: time.Hour, until: time.Now().Add(time.Hour)}
 		got := confirm([]pause{c.pause}, func(a attempt, runs int) Confirmation { return r.try(t.Context(), a, runs) })
 		require.Contains(t, got.String(), want)
-		require.True(t, got.always(), want)
+		require.True(t, got.alwaysFails(), want)
 	}
 }
 
@@ -219,17 +219,17 @@ func TestSleepMovesToTheFirstOperationOfAGoroutineWithArguments(t *testing.T) {
 	module := t.TempDir()
 	file := filepath.Join(module, "a.go")
 	require.NoError(t, os.WriteFile(file, []byte(source), 0o600))
-	a := described(module, overlay.Result{
+	a := describeResult(module, overlay.Result{
 		Delays: []overlay.Taken{point(2, 0, 1, "", file, 8)},
 		Events: []overlay.Taken{point(2, 1, 0, "sync.(*Mutex).Lock", file, 6)},
 	})
-	require.Equal(t, "a sleep of 20ms at a.go:6", sleeps(sleeping(pausesOf(inModule(module), a))))
+	require.Equal(t, "a sleep of 20ms at a.go:6", formatSleeps(sleepSites(pausesOf(inModule(module), a))))
 }
 
 func TestHangIsConfirmedHoweverLongItsTimersRun(t *testing.T) {
 	a := narrative.Narrative{Run: overlay.Result{Virtual: time.Hour}, Passing: &narrative.Passing{Took: time.Second}}
-	require.Equal(t, time.Second, waitOf(a, &explore.Failure{Kind: string(verdict.OutOfSteps)}))
-	require.Equal(t, time.Hour, waitOf(a, &explore.Failure{}))
+	require.Equal(t, time.Second, realWaitOf(a, &explore.Failure{Kind: string(verdict.OutOfSteps)}))
+	require.Equal(t, time.Hour, realWaitOf(a, &explore.Failure{}))
 }
 
 func TestCopyOfAModuleWithoutGoModGetsOne(t *testing.T) {
@@ -247,7 +247,7 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 		p := pause{place: gotest.Place{File: "a.go", Line: line}, turn: turn, at: overlay.Taken{}}
 		p.at.Goroutine = uint32(line)
 		if turn == 0 {
-			p.length = nativeSleep
+			p.length = defaultSleep
 		}
 		return p
 	}
@@ -282,7 +282,7 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 		},
 	} {
 		got := confirm(c.pauses, func(a attempt, runs int) Confirmation {
-			tried := Confirmation{Places: sleeping(a.pauses), Runs: runs}
+			tried := Confirmation{Places: sleepSites(a.pauses), Runs: runs}
 			ms := map[int]int64{}
 			for _, p := range tried.Places {
 				ms[p.Line] = p.Milliseconds
@@ -330,5 +330,5 @@ func TestTheClearestExplanationIsShown(t *testing.T) {
 func TestNarrowingDelaysToOneLineKeepsItsTimeLimit(t *testing.T) {
 	file := explore.File{Choices: explore.Choices{"stall g1 0": 1}}
 	s := shrinker{cause: &explore.Failure{}, until: time.Now().Add(-time.Second)}
-	require.Equal(t, file, s.pinpoint(t.Context(), file))
+	require.Equal(t, file, s.narrowDelays(t.Context(), file))
 }

@@ -102,7 +102,7 @@ func (x Explainer) reduce(
 	}
 	full, cause := t, found.Outcome.Failure
 	// Outcome.NonDefault counts the run's delays and faults.
-	if verdict.IsWrongResult(cause) && found.Outcome.NonDefault > maxPaired {
+	if verdict.IsWrongResult(cause) && found.Outcome.NonDefault > maxDelaysToPair {
 		found.File = shrinker{test: t, cause: cause}.dropLateDelays(ctx, found.File)
 	}
 	if t.Cluster && anomalyEnd(found.Outcome) > 0 {
@@ -129,12 +129,12 @@ func (x Explainer) reduce(
 		e.Overtime = max(time.Since(began)-limit, 0)
 	}
 	s := shrinker{t, e.Cause, time.Now().Add((limit + e.Overtime) / 2)}
-	e.File = s.dropNeedless(ctx, s.pinpoint(ctx, s.simplify(ctx, shrunk.File)), shrunk.File)
+	e.File = s.dropNeedless(ctx, s.narrowDelays(ctx, s.simplify(ctx, shrunk.File)), shrunk.File)
 	if t.MaxSteps != full.MaxSteps {
 		s.test = full
 		var same bool
 		// With the full limit of steps, the shrunk run does not fail: it was slow, not endless.
-		if e.File, same = s.with(ctx, e.File, e.File.Choices); !same {
+		if e.File, same = s.tryChoices(ctx, e.File, e.File.Choices); !same {
 			e.File = found.File
 		}
 	}
@@ -157,7 +157,7 @@ func (x Explainer) complete(ctx context.Context, t run.Test, e Explanation) Expl
 
 // clear reports whether an explanation is good enough to stop looking for a better one.
 func (e Explanation) clear() bool {
-	return e.unknown() == 0 && len(e.Narrative.Delays) <= 2 && (e.Native == nil || e.Native.confirmed())
+	return e.unlocatedDelays() == 0 && len(e.Narrative.Delays) <= 2 && (e.Native == nil || e.Native.confirmed())
 }
 
 // clearer reports whether an explanation says more than another: plain Go confirms it, all its lines are known, and it
@@ -178,11 +178,11 @@ func (e Explanation) flaws() []int {
 	} else if e.NotTried != nil {
 		unconfirmed = 1
 	}
-	return []int{unconfirmed, min(e.unknown(), 1), len(e.Narrative.Delays), passed}
+	return []int{unconfirmed, min(e.unlocatedDelays(), 1), len(e.Narrative.Delays), passed}
 }
 
-// unknown returns the number of delays whose line is not known.
-func (e Explanation) unknown() int {
+// unlocatedDelays returns the number of delays whose line is not known.
+func (e Explanation) unlocatedDelays() int {
 	unknown := 0
 	for _, d := range e.Narrative.Delays {
 		if d.File == "" {

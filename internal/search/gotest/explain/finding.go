@@ -88,7 +88,8 @@ type Finding struct {
 	Variables []string `json:"variables,omitempty"`
 	// Secrets has the values that are redacted in the finding. Any text that is added later must redact them, too.
 	Secrets *redact.Secrets `json:"-"`
-	// Posted, if it is set, replaces Message in the reports that CI publishes; see AsPosted. It has no HTTP bodies.
+	// Posted, if it is set, replaces Message in the reports that CI publishes; see AsPublishedInCI. It has no HTTP
+	// bodies.
 	Posted string `json:"-"`
 
 	// Anomaly has the operations of a workload that contradict each other. Steps has the steps of the failing run, and
@@ -128,9 +129,9 @@ func (f Finding) Counts() bool { return f.Accepted == "" && f.Note == "" }
 // HasCluster reports whether the test has nodes or simulated servers.
 func (f Finding) HasCluster() bool { return f.hasNodes || len(f.Machines) > 0 || f.Statements != nil }
 
-// Evidence names the sleep or timeout in the test's own code on which a shrunk failure depends, if there is one. That
+// TimingHint names the sleep or timeout in the test's own code on which a shrunk failure depends, if there is one. That
 // does not show that the bug is in the test: a test that sleeps may also see an operation of the product half done.
-func (f Finding) Evidence() string {
+func (f Finding) TimingHint() string {
 	if f.Kind != Timing || f.Remark != "" || f.HasCluster() || f.ownTimer.File == "" {
 		return ""
 	}
@@ -176,24 +177,24 @@ func (f Finding) Text() string {
 	if f.Accepted != "" {
 		indent(&b, "accepted: "+f.Accepted)
 		indent(&b, f.message())
-		f.surroundings(&b)
+		f.writeRelatedTests(&b)
 		return b.String()
 	}
 	indent(&b, f.Message)
-	f.surroundings(&b)
-	f.alsoIn(&b)
+	f.writeRelatedTests(&b)
+	f.writeAlsoIn(&b)
 	f.Anomaly.Print(&b)
-	f.machines(&b)
+	f.writeFaults(&b)
 	f.Statements.Print(&b)
 	f.Conditions.Print(&b)
 	f.race(&b)
-	f.callers(&b)
-	f.logs(&b)
+	f.writeCallers(&b)
+	f.writeLastLines(&b)
 	if f.Stack != "" && (f.Kind == Crash || f.Kind == TestCrash || f.Kind == NoEnd) {
 		b.WriteString("stack:\n")
 		indent(&b, gotest.Clip(strings.TrimSpace(withoutRunner(f.Stack)), maxStackLine))
 	}
-	writeLine(&b, f.Evidence())
+	writeLine(&b, f.TimingHint())
 	writeLine(&b, f.Remark)
 	if f.Inexact {
 		fmt.Fprintln(&b, notExact)
@@ -214,10 +215,10 @@ func (f Finding) Summary() string {
 	}
 	indent(&b, strings.Join(lines, "\n"))
 	if f.Counts() { // A failure that does not count gets no explanation.
-		f.machines(&b)
+		f.writeFaults(&b)
 		f.Conditions.Print(&b)
 		f.delays(&b)
-		writeLine(&b, f.Evidence())
+		writeLine(&b, f.TimingHint())
 	}
 	return b.String()
 }
@@ -235,7 +236,7 @@ func (f Finding) title() string {
 	}
 	title := fmt.Sprintf("--- %s: %s", status, cmp.Or(f.Title, fmt.Sprintf("%s.%s: %s", f.Package, f.Name(), f.Kind)))
 	switch {
-	case f.Loop.isOnly() && f.Loop.Plain:
+	case f.Loop.isOnlyInPlainGo() && f.Loop.Plain:
 		return title + ", in the plain run"
 	case f.Known && f.Runs == 0:
 		return title + ", in the replay of its file"
@@ -247,7 +248,7 @@ func (f Finding) title() string {
 	return title
 }
 
-func (f Finding) alsoIn(b *strings.Builder) {
+func (f Finding) writeAlsoIn(b *strings.Builder) {
 	if len(f.Also) > 0 {
 		fmt.Fprintf(b, "also in %s\n", strings.Join(f.Also, ", "))
 	}
@@ -256,8 +257,8 @@ func (f Finding) alsoIn(b *strings.Builder) {
 	}
 }
 
-// callers writes the calls that have led each blocked goroutine to the line at which it waits.
-func (f Finding) callers(b *strings.Builder) {
+// writeCallers writes the calls that have led each blocked goroutine to the line at which it waits.
+func (f Finding) writeCallers(b *strings.Builder) {
 	if len(f.Waiters) > 0 {
 		b.WriteString("callers of the waiting goroutines:\n")
 	}
@@ -295,14 +296,14 @@ func (f Finding) reproduction(b *strings.Builder) {
 	if f.Page != "" {
 		fmt.Fprintf(b, "see: %s\n", f.Page)
 	}
-	writeLine(b, f.variables())
+	writeLine(b, f.variablesHint())
 	if f.Replay != "" {
 		fmt.Fprintf(b, "replay: %s\n", f.Replay)
 	}
 }
 
-// variables returns a sentence that names the environment variables that the finding's files need, or "".
-func (f Finding) variables() string {
+// variablesHint returns a sentence that names the environment variables that the finding's files need, or "".
+func (f Finding) variablesHint() string {
 	if len(f.Variables) == 0 {
 		return ""
 	}
@@ -310,8 +311,9 @@ func (f Finding) variables() string {
 	return "its files have variables in the place of secrets: set " + strings.Join(names, ", ")
 }
 
-// AsPosted returns the finding as CI publishes it in Markdown, JUnit and annotations: with the message in Posted.
-func (f Finding) AsPosted() Finding {
+// AsPublishedInCI returns the finding as CI publishes it in Markdown, JUnit and annotations: with the message in
+// Posted.
+func (f Finding) AsPublishedInCI() Finding {
 	f.Message = cmp.Or(f.Posted, f.Message)
 	return f
 }
@@ -335,9 +337,9 @@ func indent(b *strings.Builder, text string) {
 	}
 }
 
-// surroundings writes the subtest that has failed, unless the title names it, and the other tests that ran in the same
-// process.
-func (f Finding) surroundings(b *strings.Builder) {
+// writeRelatedTests writes the subtest that has failed, unless the title names it, and the other tests that ran in the
+// same process.
+func (f Finding) writeRelatedTests(b *strings.Builder) {
 	if f.FailedIn != "" && f.FailedIn != gotest.NameOf(f.Name()) {
 		fmt.Fprintf(b, "it fails in the subtest %s\n", f.FailedIn)
 	}

@@ -34,7 +34,7 @@ func TestReportShowsTheLinesOfTheProgram(t *testing.T) {
 	file := filepath.Join(module, "queue.go")
 	text := "func worker() {\n\tm.Lock()\n\tm.Unlock()\n\tc <- 1\n}\n"
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-	a := described(module, overlay.Result{
+	a := describeResult(module, overlay.Result{
 		Delays: []overlay.Taken{point(1, 2, overlay.MaxStall, "sync.(*Mutex).Unlock", file, 3)},
 		Events: []overlay.Taken{
 			point(1, 1, 0, "sync.(*Mutex).Lock", file, 2), point(1, 2, 0, "sync.(*Mutex).Unlock", file, 3),
@@ -46,7 +46,7 @@ func TestReportShowsTheLinesOfTheProgram(t *testing.T) {
 		Package: "example.com/m/queue", Test: "TestX", Kind: WrongResult, Key: "queue_test.go:9",
 		Message: "got 1\nwant 2", Times: 3, Runs: 100, Replay: "windtunnel test --replay x.json",
 		// Native is the result of plain go test with an inserted sleep: here 20 ms, at executions 1 to 20 of the line.
-		Native: &Confirmation{Places: []Slept{{a.Delays[0].Place, 20, 1, 20}}, Runs: 20, Failed: 12},
+		Native: &Confirmation{Places: []SleepSite{{a.Delays[0].Place, 20, 1, 20}}, Runs: 20, Failed: 12},
 	}
 	finding.Describe(a)
 	require.Equal(t, `--- FAIL: example.com/m/queue.TestX: wrong result, in 3 of 100 runs
@@ -105,8 +105,8 @@ func TestFindingsWithTheSameDelayAreShownTogether(t *testing.T) {
 	require.Contains(t, text, "\n  replay: E.json\n")
 }
 
-// described returns the narrative of a run in a module.
-func described(module string, r overlay.Result) narrative.Narrative {
+// describeResult returns the narrative of a run in a module.
+func describeResult(module string, r overlay.Result) narrative.Narrative {
 	return narrative.Of(inModule(module), "TestX", r, verdict.Verdict{})
 }
 

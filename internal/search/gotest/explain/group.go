@@ -159,18 +159,18 @@ func Print(w io.Writer, findings []Finding, verbose bool) {
 	for _, cause := range Causes(findings) {
 		b := block{width: screen.Width(w)}
 		if cause[0].Accepted == "" {
-			b.whole(screen.Plain, "")
+			b.addUnwrapped(screen.Plain, "")
 		}
 		b.lines = append(b.lines, cause[0].Brief(b.width)...)
 		if len(cause) > 1 {
-			b.whole(screen.Plain, "probably the same cause:")
+			b.addUnwrapped(screen.Plain, "probably the same cause:")
 		}
 		for _, f := range cause[1:] {
-			b.whole(screen.Broken, "  "+f.title())
+			b.addUnwrapped(screen.Broken, "  "+f.title())
 			first, _, _ := strings.Cut(f.BriefMessage(), "\n")
 			what := slices.DeleteFunc([]string{f.FailedIn, f.Key, first}, func(s string) bool { return s == "" })
-			b.whole(screen.Faint, textfmt.Clip("    "+strings.Join(what, ": "), b.width))
-			b.part(maxOutputLines, f.alsoIn)
+			b.addUnwrapped(screen.Faint, textfmt.Clip("    "+strings.Join(what, ": "), b.width))
+			b.addClipped(maxOutputLines, f.writeAlsoIn)
 		}
 		screen.Print(w, b.lines...)
 	}
@@ -204,8 +204,8 @@ func longReport(findings []Finding) string {
 		var member strings.Builder
 		f.heading(&member)
 		indent(&member, gotest.Clip(strings.Trim(f.Message, "\n"), maxGroupedMessage))
-		f.surroundings(&member)
-		f.alsoIn(&member)
+		f.writeRelatedTests(&member)
+		f.writeAlsoIn(&member)
 		f.reproduction(&member)
 		indent(&b, member.String())
 	}

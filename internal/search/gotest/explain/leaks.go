@@ -20,7 +20,7 @@ const leakWait = time.Second
 
 // leakSource is the source of a test that waits until all other tests have ended, and prints the remaining goroutines.
 // It is parallel, because only a parallel test can outlast other parallel tests. The format's arguments are the
-// package, leakTest, leakWait and verdict.LeftMarker.
+// package, leakTest, leakWait and verdict.LeftoverMarker.
 const leakSource = `package %s
 
 import (
@@ -51,7 +51,7 @@ func leakFile(p gotest.Package) (map[string][]byte, error) {
 	for _, name := range names {
 		if file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.PackageClauseOnly); err == nil {
 			external := strings.TrimSuffix(file.Name.Name, "_test") + "_test"
-			text := fmt.Appendf(nil, leakSource, external, leakTest, int64(leakWait), verdict.LeftMarker)
+			text := fmt.Appendf(nil, leakSource, external, leakTest, int64(leakWait), verdict.LeftoverMarker)
 			return map[string][]byte{unusedFile(p.Folder, "windtunnel"): text}, nil
 		}
 	}

@@ -23,7 +23,7 @@ type Looped struct {
 	Verify string   `json:"verify,omitempty"` // the command that judges a fix
 }
 
-func (l *Looped) isOnly() bool { return l != nil && l.Only }
+func (l *Looped) isOnlyInPlainGo() bool { return l != nil && l.Only }
 
 // write writes the part of a report about the loop, if there was a loop. It omits the output for a data race, because
 // the failure's message already has it.

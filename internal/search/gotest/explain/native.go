@@ -33,22 +33,22 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// native is a test binary without the seeded scheduler, into whose source sleeps have been inserted.
-type native struct {
+// plainBinary is a test binary without the seeded scheduler, into whose source sleeps have been inserted.
+type plainBinary struct {
 	binary string
 	// copies maps the folder of each changed copy of a module to the folder of the original.
 	copies map[string]string
-	// position is the line of the standard library that reports the failure, if there is one. The first element is its
-	// position without the overlay, and the second its position with the overlay.
-	position [2]string
+	// failureLine is the line of the standard library that reports the failure, if there is one. The first element is
+	// its position without the overlay, and the second its position with the overlay.
+	failureLine [2]string
 	// reportsLeaks says that the binary has an added test that reports leaked goroutines; see leakFile.
 	reportsLeaks bool
 	// reportsHangs says that a run prints its goroutines before it is stopped.
 	reportsHangs bool
 	// until, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
-	until func(output []byte) bool
-	// refused is the error of a run for which sourcetree.Unjudged is true, for example because a write or a connection
-	// was refused. Such a run says nothing about the failure.
+	endsRun func(output []byte) bool
+	// refused is the error of a run for which sourcetree.IsInconclusive is true, for example because a write or a
+	// connection was refused. Such a run says nothing about the failure.
 	refused error
 }
 
@@ -75,11 +75,11 @@ func (w *watchedOutput) String() string { return string(w.text) }
 // It writes the binary and the changed files to folder.
 func (x Explainer) buildNative(
 	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
-) (native, error) {
+) (plainBinary, error) {
 	if x.Building != nil { // a hook that is called before the build; its result is called afterwards
 		defer x.Building(p)()
 	}
-	n := native{binary: p.BinaryIn(folder), copies: map[string]string{}}
+	n := plainBinary{binary: p.BinaryIn(folder), copies: map[string]string{}}
 	changed, err := withPauses(p, pauses)
 	if err != nil {
 		return n, err
@@ -112,7 +112,7 @@ func (x Explainer) buildNative(
 
 // moveOutOfCache copies the module of a package that is in the module cache, where the go command accepts no change. It
 // returns the package and the changed files with their paths in the copy.
-func (n *native) moveOutOfCache(
+func (n *plainBinary) moveOutOfCache(
 	p gotest.Package, folder string, changed map[string][]byte,
 ) (gotest.Package, map[string][]byte, error) {
 	copied, moved := filepath.Join(folder, "main"), map[string][]byte{}
@@ -167,7 +167,7 @@ func replaceModules(p gotest.Package, goMod, folder string, changed map[string][
 	if replacements.Len() == 0 {
 		return accepted, nil
 	}
-	text, err := os.ReadFile(p.Compiled(goMod))
+	text, err := os.ReadFile(p.CompiledFile(goMod))
 	if err != nil {
 		return nil, err
 	}
@@ -255,18 +255,18 @@ func writeChanged(p gotest.Package, folder string, changed map[string][]byte) (s
 }
 
 // run runs the test once as go test does. env has the variables that say how long each inserted sleep lasts.
-func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
+func (n *plainBinary) run(ctx context.Context, t run.Test, env []string) verdict.PlainRun {
 	running, cancel := context.WithCancel(ctx)
 	defer cancel()
 	args := []string{"-test.run=" + t.Pattern(), noTimeout}
 	if n.reportsLeaks { // The last value of a flag counts.
 		args = append(args, "-test.run="+t.Pattern()+"|^"+leakTest+"$", "-test.parallel=16")
 	}
-	if n.until != nil { // Otherwise a message is printed only when its test ends.
+	if n.endsRun != nil { // Otherwise a message is printed only when its test ends.
 		args = append(args, "-test.v")
 	}
 	env = append(slices.Clip(env), program.ReportVariable+"=1")
-	plain := plainOf(t, &watchedOutput{until: n.until, stop: cancel})
+	plain := newPlainRun(t, &watchedOutput{until: n.endsRun, stop: cancel})
 	plain.Process = func(view sourcetree.View) group.Test {
 		process := n.process(t, slices.Concat(args, t.Arguments()), env)
 		process.Timeout = view.Limit(t.Timeout)
@@ -276,24 +276,24 @@ func (n *native) run(ctx context.Context, t run.Test, env []string) verdict.Plai
 		return process
 	}
 	ended, text, err := t.Tree().RunPlain(running, plain)
-	if sourcetree.Unjudged(err) {
+	if sourcetree.IsInconclusive(err) {
 		n.refused = err
 	}
 	passed := err == nil
 	for copied, original := range n.copies { // Restore the original paths: failures are compared by file and line.
 		text = strings.ReplaceAll(text, filepath.ToSlash(copied), filepath.ToSlash(original))
 	}
-	text = strings.ReplaceAll(text, n.position[0], n.position[1])
+	text = strings.ReplaceAll(text, n.failureLine[0], n.failureLine[1])
 	isStopped := ended.TimedOut || !passed && running.Err() != nil
 	return verdict.PlainRun{Passed: passed, Output: text, TimedOut: isStopped}
 }
 
-// libraryPosition returns native.position for a failure. The overlay moves lines, such as the line at which package
+// libraryPosition returns native.failureLine for a failure. The overlay moves lines, such as the line at which package
 // testing reports that it cannot remove a temporary folder.
 func libraryPosition(p gotest.Package, cause *explore.Failure) (position [2]string) {
 	file, number, _ := findings.Position(cause)
 	line, err := strconv.Atoi(number)
-	if err != nil || !p.Standard(file) {
+	if err != nil || !p.IsStandardFile(file) {
 		return position
 	}
 	_, plain := p.PlainLine(overlay.Frame{File: file, Line: line})
@@ -321,13 +321,13 @@ func dumpBeforeTimeout(running context.Context, process *group.Test) {
 const noTimeout = "-test.timeout=0"
 
 // process returns a process of the binary.
-func (n *native) process(t run.Test, args, env []string) group.Test {
+func (n *plainBinary) process(t run.Test, args, env []string) group.Test {
 	return group.Test{Binary: n.binary, Args: args, Env: env, Prepare: t.Traits.Confine}
 }
 
-// plainOf returns a plain run of a test, whose Process the caller must set. The run can reach real servers only if the
-// test is allowed to.
-func plainOf(t run.Test, output sourcetree.Output) sourcetree.Plain {
+// newPlainRun returns a plain run of a test, whose Process the caller must set. The run can reach real servers only if
+// the test is allowed to.
+func newPlainRun(t run.Test, output sourcetree.Output) sourcetree.Plain {
 	request := sourcetree.Request{Package: t.Package, Test: t.Name}
 	return sourcetree.Plain{Request: request, Outside: t.Outside, Output: output}
 }

@@ -46,9 +46,9 @@ const (
 	maxSleeping = 2 * time.Second
 )
 
-// passes returns how many passes through the line skip the sleep, and how many then sleep. The passes before and after
-// the delayed pass sleep, too, because the number of that pass may differ under plain Go.
-func (p pause) passes() (skip, times int) {
+// sleepPasses returns how many passes through the line skip the sleep, and how many then sleep. The passes before and
+// after the delayed pass sleep, too, because the number of that pass may differ under plain Go.
+func (p pause) sleepPasses() (skip, times int) {
 	times = int(min(maxSleeps, max(1, maxSleeping/max(p.length, 1))))
 	switch {
 	case p.once:
@@ -91,7 +91,7 @@ func pausesOf(pkg gotest.Package, a narrative.Narrative) []pause {
 		}
 		all = append(all, placed(pkg, p, points))
 	}
-	optional := changes(pkg, points, all)
+	optional := switchPauses(pkg, points, all)
 	for _, rival := range a.Rivals[:min(len(a.Rivals), maxRivals)] {
 		optional = append(optional, placed(pkg, pause{rival: true, pass: rival.Pass}.movedTo(pkg, rival.Taken), nil))
 	}
@@ -132,10 +132,10 @@ func placed(pkg gotest.Package, p pause, points []overlay.Taken) pause {
 	return candidates[max(0, slices.IndexFunc(candidates, func(c pause) bool { return c.fits(pkg) }))]
 }
 
-// simplified returns the pauses for a second build, after the first build has failed. It drops the pauses at switches
-// between goroutines, makes the other pauses simple, and moves each pause in a dependency to the line of the module
-// that calls the dependency.
-func simplified(pkg gotest.Package, pauses []pause) []pause {
+// simplifyPauses returns the pauses for a second build, after the first build has failed. It drops the pauses at
+// switches between goroutines, makes the other pauses simple, and moves each pause in a dependency to the line of the
+// module that calls the dependency.
+func simplifyPauses(pkg gotest.Package, pauses []pause) []pause {
 	pauses = slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 })
 	for i, p := range pauses {
 		_, at := pkg.CallSite(p.at.Stack)
@@ -151,9 +151,9 @@ func simplified(pkg gotest.Package, pauses []pause) []pause {
 // sleepFor returns the length of the sleep for a delay that has lasted some virtual time.
 func sleepFor(d overlay.Taken, lasted time.Duration) time.Duration {
 	if long := longStall(d); long > 0 {
-		return max(nativeSleep, long)
+		return max(defaultSleep, long)
 	}
-	return min(max(nativeSleep, (2*lasted).Round(nativeSleep)), maxSleeping/2)
+	return min(max(defaultSleep, (2*lasted).Round(defaultSleep)), maxSleeping/2)
 }
 
 // longStall returns the length of a delay that has to outlast a sleep or a timeout of the test. It returns 0 for any
@@ -163,18 +163,18 @@ func longStall(d overlay.Taken) time.Duration {
 	case d.Point == 0 || d.Kind <= overlay.MaxStall: // The kinds up to MaxStall last at most 5 ms.
 		return 0
 	case d.Kind == overlay.Deadline: // Add time for the timer's effects to take place.
-		return d.Length.Round(time.Millisecond) + nativeSleep
+		return d.Length.Round(time.Millisecond) + defaultSleep
 	}
 	return d.Kind.Stall()
 }
 
-// ofDelays returns the pauses at which the failing run has delayed a goroutine.
-func ofDelays(pauses []pause) []pause {
+// delayPauses returns the pauses at which the failing run has delayed a goroutine.
+func delayPauses(pauses []pause) []pause {
 	return slices.DeleteFunc(slices.Clone(pauses), func(p pause) bool { return p.turn > 0 || p.rival })
 }
 
-// changes returns a pause before the first operation of each turn of a goroutine, from the first delay on.
-func changes(pkg gotest.Package, points []overlay.Taken, delays []pause) []pause {
+// switchPauses returns a pause before the first operation of each turn of a goroutine, from the first delay on.
+func switchPauses(pkg gotest.Package, points []overlay.Taken, delays []pause) []pause {
 	// Begin after the last point that a goroutine passes before its delay or, without such a point, at the start.
 	begin := len(points)
 	for _, d := range delays {
@@ -205,9 +205,9 @@ func changes(pkg gotest.Package, points []overlay.Taken, delays []pause) []pause
 	return all
 }
 
-// scheduled sets the lengths of the selected pauses so that they end in order, nativeSleep apart. (nativeSleep is the
-// usual length of a sleep under plain Go.) The other pauses do not sleep.
-func scheduled(pauses []pause, selected map[int]bool) []pause {
+// withOrderedSleeps sets the lengths of the selected pauses so that they end in order, defaultSleep apart.
+// (defaultSleep is the usual length of a sleep under plain Go.) The other pauses do not sleep.
+func withOrderedSleeps(pauses []pause, selected map[int]bool) []pause {
 	all := slices.Clone(pauses)
 	now, ends := time.Duration(0), map[uint32]time.Duration{} // when the pause of each goroutine ends
 	for i := range all {
@@ -215,7 +215,7 @@ func scheduled(pauses []pause, selected map[int]bool) []pause {
 		if !selected[i] {
 			continue
 		}
-		now += nativeSleep
+		now += defaultSleep
 		goroutine := all[i].at.Goroutine
 		all[i].length, ends[goroutine] = now-ends[goroutine], now
 	}

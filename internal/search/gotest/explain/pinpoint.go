@@ -18,13 +18,13 @@ const (
 	maxNeighbors  = 12
 )
 
-// pinpoint narrows the delays of a failure, as long as the test still fails. A delay at all points of a goroutine
+// narrowDelays narrows the delays of a failure, as long as the test still fails. A delay at all points of a goroutine
 // becomes a delay at one line, and a delay in test code moves to the code under test.
-func (s shrinker) pinpoint(ctx context.Context, file explore.File) explore.File {
+func (s shrinker) narrowDelays(ctx context.Context, file explore.File) explore.File {
 	given := file.Choices
 	// Each iteration may change file, so the order of the keys must be deterministic.
 	for _, key := range slices.Sorted(maps.Keys(given)) {
-		if s.late(ctx) {
+		if s.isOutOfTime(ctx) {
 			return file // A run may take long, and a failure that is not reduced has thousands of choices.
 		}
 		delay, ok := gotest.DelayOf(key, given[key])
@@ -32,7 +32,7 @@ func (s shrinker) pinpoint(ctx context.Context, file explore.File) explore.File 
 			continue
 		}
 		for _, point := range s.alternatives(ctx, file.Choices, delay) {
-			if s.late(ctx) {
+			if s.isOutOfTime(ctx) {
 				return file
 			}
 			choices := maps.Clone(file.Choices)
@@ -42,7 +42,7 @@ func (s shrinker) pinpoint(ctx context.Context, file explore.File) explore.File 
 				at.Kind = overlay.Yield
 			}
 			choices[gotest.ChoiceOf(at).Key()] = int(at.Kind)
-			changed, ok := s.with(ctx, file, choices)
+			changed, ok := s.tryChoices(ctx, file, choices)
 			if ok {
 				file = changed
 				break

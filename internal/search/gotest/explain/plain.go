@@ -92,7 +92,7 @@ func (x Explainer) WritePlain(
 		return PlainTest{}, err
 	}
 	if p.Failed == 0 && len(a.Run.Delays) > 0 {
-		if p, err = x.runPlain(ctx, t, source, finding.Kind, ofDelays(pausesOf(t.Package, a))); err != nil {
+		if p, err = x.runPlain(ctx, t, source, finding.Kind, delayPauses(pausesOf(t.Package, a))); err != nil {
 			return PlainTest{}, fmt.Errorf("it does not fail by chance, and %w", err)
 		}
 		for _, h := range a.Delays {
@@ -113,7 +113,7 @@ func (p PlainTest) comment(source plaintest.Source, a narrative.Narrative) strin
 	if len(p.Sleeps) == 0 {
 		b.WriteString(".")
 	} else {
-		fmt.Fprintf(&b, " with time.Sleep(%d * time.Millisecond) inserted:\n", nativeSleep.Milliseconds())
+		fmt.Fprintf(&b, " with time.Sleep(%d * time.Millisecond) inserted:\n", defaultSleep.Milliseconds())
 		for _, h := range a.Delays {
 			fmt.Fprintf(&b, "\n\t%s %s  %s", h.When, h.Place, h.Text)
 		}
@@ -165,13 +165,13 @@ func (x Explainer) runPlain(
 		return p, err
 	}
 	for began := time.Now(); p.Runs < plainRuns && time.Since(began) < plainFor && ctx.Err() == nil; {
-		plain := plainOf(t, &bytes.Buffer{})
+		plain := newPlainRun(t, &bytes.Buffer{})
 		plain.Process = func(view sourcetree.View) group.Test {
 			args := []string{"-test.run=^" + source.Name + "$", "-test.timeout=" + view.Limit(plainTimeout).String()}
 			return built.process(t, args, attempt{pauses: pauses}.environment())
 		}
 		_, output, err := t.Tree().RunPlain(ctx, plain)
-		if sourcetree.Unjudged(err) {
+		if sourcetree.IsInconclusive(err) {
 			return p, err
 		}
 		p.Runs++

@@ -16,7 +16,7 @@ import (
 )
 
 // PlainBuilds caches the test binaries that RunPlainly builds, one for each package. The zero value is ready to use.
-type PlainBuilds struct{ byPackage map[string]native }
+type PlainBuilds struct{ byPackage map[string]plainBinary }
 
 // PlainControl describes the control runs for a test that fails in every simulated run. They use plain go test, to show
 // whether the test also fails without the simulation.
@@ -75,7 +75,7 @@ func (x Explainer) RunPlainly(ctx context.Context, c PlainControl) (rate setting
 
 // failsWhenWarm reports whether the test fails with cause when one process repeats it. Repetitions run faster than the
 // first run. Other failures do not count, because a correct test may be unable to run twice in a process.
-func (n *native) failsWhenWarm(ctx context.Context, t run.Test, cause *explore.Failure) bool {
+func (n *plainBinary) failsWhenWarm(ctx context.Context, t run.Test, cause *explore.Failure) bool {
 	t.Args = append(slices.Clip(t.Args), fmt.Sprint("-test.count=", maxControlRuns), "-test.failfast")
 	t.Timeout = controlFor
 	plain := n.run(ctx, t, nil)
@@ -83,7 +83,7 @@ func (n *native) failsWhenWarm(ctx context.Context, t run.Test, cause *explore.F
 }
 
 // buildOnce returns the plain binary of the control's package.
-func (x Explainer) buildOnce(ctx context.Context, c PlainControl) (native, error) {
+func (x Explainer) buildOnce(ctx context.Context, c PlainControl) (plainBinary, error) {
 	built, ok := c.Builds.byPackage[c.Test.Package.Path]
 	if err := cannotIsolate(c.Test); ok || err != nil {
 		return built, err
@@ -96,7 +96,7 @@ func (x Explainer) buildOnce(ctx context.Context, c PlainControl) (native, error
 		return built, err
 	}
 	if c.Builds.byPackage == nil {
-		c.Builds.byPackage = map[string]native{}
+		c.Builds.byPackage = map[string]plainBinary{}
 	}
 	c.Builds.byPackage[c.Test.Package.Path] = built
 	return built, nil

@@ -30,7 +30,7 @@ func (f Finding) delays(b *strings.Builder) {
 		writeDelays(b, "it fails when a goroutine is delayed:", f.Delays)
 	case len(f.Delays) > 1:
 		writeDelays(b, fmt.Sprintf("it fails when goroutines are delayed at %d places:", len(f.Delays)), f.Delays)
-	case f.File != "" && f.Usual() && !f.Loop.isOnly() && !f.Undescribed:
+	case f.File != "" && f.Usual() && !f.Loop.isOnlyInPlainGo() && !f.Undescribed:
 		b.WriteString("no goroutine has to be delayed for it\n")
 	}
 	if len(f.PassesWith) > 0 {
@@ -95,7 +95,7 @@ func writeSteps(b *strings.Builder, title string, steps []narrative.Step) {
 	}
 	fmt.Fprintln(b, title)
 	table := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	for _, s := range slices.CompactFunc(slices.Clone(steps), repeats) {
+	for _, s := range slices.CompactFunc(slices.Clone(steps), sameText) {
 		text := strings.ReplaceAll(s.Text, "\t", " ")
 		if len(s.Notes) > 0 {
 			text += "  (" + strings.Join(s.Notes, "; ") + ")"
@@ -105,8 +105,8 @@ func writeSteps(b *strings.Builder, title string, steps []narrative.Step) {
 	table.Flush()
 }
 
-// repeats reports whether two steps have the same text in a report. That happens because one call of a library may
+// sameText reports whether two steps have the same text in a report. That happens because one call of a library may
 // synchronise many times.
-func repeats(a, b narrative.Step) bool {
+func sameText(a, b narrative.Step) bool {
 	return a.Goroutine == b.Goroutine && a.Place == b.Place && slices.Equal(a.Notes, b.Notes)
 }

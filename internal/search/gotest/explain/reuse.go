@@ -53,12 +53,12 @@ func reuse(ctx context.Context, t run.Test, found explore.Found, earlier []overl
 		return Explanation{}, false
 	}
 	s := shrinker{t, found.Outcome.Failure, time.Now().Add(reuseFor)}
-	undelayed, err := logged(ctx, t, base)
+	undelayed, err := runWithLog(ctx, t, base)
 	if err != nil || undelayed.Failure != nil {
 		return Explanation{}, false
 	}
 	for _, d := range atSameLines(t, narrative.Points(undelayed.Result), earlier) {
-		if s.late(ctx) {
+		if s.isOutOfTime(ctx) {
 			break
 		}
 		file, cause, ok := s.replay(ctx, found.File, withDelay(base, d))
@@ -80,7 +80,7 @@ func reuse(ctx context.Context, t run.Test, found explore.Found, earlier []overl
 
 // SingleDelay returns the delay of an explanation for Reuse. It is not ok unless there is exactly one, at one line.
 func (e Explanation) SingleDelay() (_ overlay.Taken, ok bool) {
-	if delays := e.Narrative.Run.Delays; len(delays) == 1 && delays[0].Point != 0 && e.unknown() == 0 {
+	if delays := e.Narrative.Run.Delays; len(delays) == 1 && delays[0].Point != 0 && e.unlocatedDelays() == 0 {
 		return delays[0], true
 	}
 	return overlay.Taken{}, false

@@ -22,34 +22,34 @@ type shrinker struct {
 	until time.Time        // No run begins later.
 }
 
-// late reports whether the time for shrinking is over.
-func (s shrinker) late(ctx context.Context) bool {
+// isOutOfTime reports whether the time for shrinking is over.
+func (s shrinker) isOutOfTime(ctx context.Context) bool {
 	return time.Now().After(s.until) || ctx.Err() != nil
 }
 
-// maxPaired is the largest number of delays for which simplify tries all pairs of delays.
-const maxPaired = 12
+// maxDelaysToPair is the largest number of delays for which simplify tries all pairs of delays.
+const maxDelaysToPair = 12
 
 // simplify returns a failure with only one or two of the delays, if they are enough. General shrinking misses this if
 // several delays can only be removed together, as when one delays a goroutine, and the others delay all goroutines that
 // would overtake it.
 func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File {
-	for _, some := range fewer(file.Choices) {
-		if s.late(ctx) {
+	for _, some := range singlesAndPairs(file.Choices) {
+		if s.isOutOfTime(ctx) {
 			return file
 		}
-		if smaller, ok := s.with(ctx, file, some); ok {
+		if smaller, ok := s.tryChoices(ctx, file, some); ok {
 			return smaller
 		}
 	}
 	if len(file.Choices) < 2 || !s.test.Cluster && len(withoutDelays(file.Choices)) == len(file.Choices) {
 		return file
 	}
-	for _, one := range slices.Concat(s.renumbered(ctx, file.Choices), s.others(ctx, file.Choices)) {
-		if s.late(ctx) {
+	for _, one := range slices.Concat(s.renumbered(ctx, file.Choices), s.newSingleDelays(ctx, file.Choices)) {
+		if s.isOutOfTime(ctx) {
 			break
 		}
-		if smaller, ok := s.with(ctx, file, one); ok {
+		if smaller, ok := s.tryChoices(ctx, file, one); ok {
 			return smaller
 		}
 	}
@@ -59,14 +59,14 @@ func (s shrinker) simplify(ctx context.Context, file explore.File) explore.File 
 // dropNeedless removes the delays that a failure does not need, if the passes after shrinking have changed its
 // choices: a delay that was moved may make another delay needless. It runs even if the time is over.
 func (s shrinker) dropNeedless(ctx context.Context, file, shrunk explore.File) explore.File {
-	if maps.Equal(file.Choices, shrunk.Choices) || len(file.Choices) < 2 || len(file.Choices) > maxPaired {
+	if maps.Equal(file.Choices, shrunk.Choices) || len(file.Choices) < 2 || len(file.Choices) > maxDelaysToPair {
 		return file
 	}
 	for _, key := range slices.Sorted(maps.Keys(file.Choices)) {
 		if _, isDelay := gotest.DelayOf(key, file.Choices[key]); isDelay {
 			fewer := maps.Clone(file.Choices)
 			delete(fewer, key)
-			file, _ = s.with(ctx, file, fewer)
+			file, _ = s.tryChoices(ctx, file, fewer)
 		}
 	}
 	return file
@@ -89,7 +89,7 @@ func (s shrinker) dropLateDelays(ctx context.Context, file explore.File) explore
 			delete(choices, gotest.ChoiceOf(d.Delay).Key())
 		}
 	}
-	file, _ = s.with(ctx, file, choices)
+	file, _ = s.tryChoices(ctx, file, choices)
 	return file
 }
 
@@ -137,10 +137,10 @@ func hangsAfterCheck(r overlay.Result) (failedAt time.Duration, hangs bool) {
 // necessary only because removing it renumbers the points, so that a later delay misses its line.
 func (s shrinker) renumbered(ctx context.Context, choices explore.Choices) (sets []explore.Choices) {
 	base := withoutDelays(choices)
-	if delays := len(choices) - len(base); delays < 2 || delays > maxPaired || s.test.Cluster || s.late(ctx) {
+	if delays := len(choices) - len(base); delays < 2 || delays > maxDelaysToPair || s.test.Cluster || s.isOutOfTime(ctx) {
 		return nil
 	}
-	failing, err := logged(ctx, s.test, choices)
+	failing, err := runWithLog(ctx, s.test, choices)
 	if err != nil {
 		return nil
 	}
@@ -156,10 +156,10 @@ func (s shrinker) renumbered(ctx context.Context, choices explore.Choices) (sets
 	return sets
 }
 
-// others returns candidates that have a single, new delay. It runs the test with choices, and makes a candidate for
-// each of the run's last points outside test files. One new delay may replace two, for example if those two only swap
-// the order of the goroutines.
-func (s shrinker) others(ctx context.Context, choices explore.Choices) []explore.Choices {
+// newSingleDelays returns candidates that have a single, new delay. It runs the test with choices, and makes a
+// candidate for each of the run's last points outside test files. One new delay may replace two, for example if those
+// two only swap the order of the goroutines.
+func (s shrinker) newSingleDelays(ctx context.Context, choices explore.Choices) []explore.Choices {
 	var sets []explore.Choices
 	base := explore.Choices{}
 	if !s.test.Cluster { // The single delay may also replace the faults of a cluster.
@@ -181,15 +181,15 @@ func (s shrinker) others(ctx context.Context, choices explore.Choices) []explore
 
 // pointsOf returns the points of a run with some choices.
 func (s shrinker) pointsOf(ctx context.Context, choices explore.Choices) []overlay.Taken {
-	result, err := logged(ctx, s.test, choices)
+	result, err := runWithLog(ctx, s.test, choices)
 	if err != nil {
 		return nil
 	}
 	return narrative.PointsBeforeFailure(result.Result)
 }
 
-// fewer returns each of the choices alone, and then each pair of them.
-func fewer(all explore.Choices) []explore.Choices {
+// singlesAndPairs returns each of the choices alone, and then each pair of them.
+func singlesAndPairs(all explore.Choices) []explore.Choices {
 	var sets []explore.Choices
 	keys := slices.Sorted(maps.Keys(all))
 	if len(keys) > 1 {
@@ -197,7 +197,7 @@ func fewer(all explore.Choices) []explore.Choices {
 			sets = append(sets, explore.Choices{key: all[key]})
 		}
 	}
-	if len(keys) > 2 && len(keys) <= maxPaired {
+	if len(keys) > 2 && len(keys) <= maxDelaysToPair {
 		for i, first := range keys {
 			for _, second := range keys[:i] {
 				sets = append(sets, explore.Choices{first: all[first], second: all[second]})
@@ -207,8 +207,8 @@ func fewer(all explore.Choices) []explore.Choices {
 	return sets
 }
 
-// with returns the failure with other choices, if the test still fails in the same way.
-func (s shrinker) with(ctx context.Context, file explore.File, choices explore.Choices) (explore.File, bool) {
+// tryChoices returns the failure with other choices, if the test still fails in the same way.
+func (s shrinker) tryChoices(ctx context.Context, file explore.File, choices explore.Choices) (explore.File, bool) {
 	changed, _, ok := s.replay(ctx, file, choices)
 	return changed, ok
 }

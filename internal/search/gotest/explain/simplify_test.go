@@ -18,9 +18,9 @@ import (
 func TestSingleDelaysAreTriedBeforePairs(t *testing.T) {
 	require.Equal(t, []explore.Choices{
 		{"a": 1}, {"b": 2}, {"c": 1}, {"b": 2, "a": 1}, {"c": 1, "a": 1}, {"c": 1, "b": 2},
-	}, fewer(explore.Choices{"a": 1, "b": 2, "c": 1}))
-	require.Equal(t, []explore.Choices{{"a": 1}, {"b": 2}}, fewer(explore.Choices{"a": 1, "b": 2}))
-	require.Empty(t, fewer(explore.Choices{"a": 1}))
+	}, singlesAndPairs(explore.Choices{"a": 1, "b": 2, "c": 1}))
+	require.Equal(t, []explore.Choices{{"a": 1}, {"b": 2}}, singlesAndPairs(explore.Choices{"a": 1, "b": 2}))
+	require.Empty(t, singlesAndPairs(explore.Choices{"a": 1}))
 }
 
 // shifting is a fake test in which a delay renumbers the later points. Its line 9 is point 4 of its goroutine; after a

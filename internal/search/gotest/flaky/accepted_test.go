@@ -62,7 +62,7 @@ func TestAcceptedFailureHidesNoOtherFailureInTheLoop(t *testing.T) {
 		moved, l := sightingsAt(4), looper{target: Target{Test: "TestA"}}
 		l.readAccepted(&p)
 		for j, s := range moved {
-			require.Equal(t, i != j, l.note(s), "accepted:\n%s\nnow:\n%s", accepted.Output, s.Output)
+			require.Equal(t, i != j, l.recordSighting(s), "accepted:\n%s\nnow:\n%s", accepted.Output, s.Output)
 		}
 		require.NoError(t, os.Remove(list))
 	}

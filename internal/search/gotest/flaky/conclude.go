@@ -24,16 +24,16 @@ func (ts *targetSearch) conclude() (o search.Reproduction, text string) {
 		at := slices.IndexFunc(ts.result.Findings, is)
 		if at >= 0 {
 			o.Outcome, o.Key = outcome, ts.result.Findings[at].Key
-			if top := topOf(ts.Test); top != ts.Test && ts.result.Findings[at].Test == top {
+			if top := topLevelTest(ts.Test); top != ts.Test && ts.result.Findings[at].Test == top {
 				where = " (in the whole of " + top + ", so perhaps in another subtest)"
 			}
 		}
 		return at >= 0
 	}
 	switch {
-	case len(ts.loop.target.clues) > 0 && found(search.SameFailure, ts.matches):
+	case len(ts.loop.target.logClues) > 0 && found(search.SameFailure, ts.matches):
 		return o, "found the failure of the log: " + o.Key
-	case ts.logged && found(search.SomeFailure, ts.isWanted):
+	case ts.fromLog && found(search.SomeFailure, ts.isWanted):
 		return o, "found a failure, but the log does not show where its own was: " + o.Key + where
 	case found(search.SomeFailure, ts.isWanted):
 		return o, "found a failure: " + o.Key + where
@@ -112,7 +112,7 @@ func add(total *search.Result, r search.Result) {
 	for _, f := range r.Findings {
 		// Unplaced identifies a failure without its line numbers.
 		if !slices.ContainsFunc(total.Findings, func(o explain.Finding) bool {
-			return o.Package == f.Package && topOf(o.Test) == topOf(f.Test) && o.Key == f.Key &&
+			return o.Package == f.Package && topLevelTest(o.Test) == topLevelTest(f.Test) && o.Key == f.Key &&
 				o.Unplaced == f.Unplaced && (o.Accepted == "") == (f.Accepted == "") &&
 				(o.Loop == nil) == (f.Loop == nil) // The loop may have another message at the same line.
 		}) {

@@ -62,14 +62,14 @@ const maxClues = 1000
 // parseLog returns a Target for each innermost test that has failed in the output of go test, with or without -v and
 // -json.
 func parseLog(text string) (targets []Target) {
-	streams := map[string]*stream{} // With -json, packages print at the same time. Plain text has the key "".
+	streams := map[string]*logParser{} // With -json, packages print at the same time. Plain text has the key "".
 	for line := range strings.Lines(text) {
 		event, ok := eventOf(line)
 		if !ok {
 			event.Package, event.Test, event.Output = "", "", strings.TrimSuffix(line, "\n")+"\n"
 		}
 		if streams[event.Package] == nil {
-			streams[event.Package] = &stream{clues: map[string][]clue{}}
+			streams[event.Package] = &logParser{clues: map[string][]clue{}}
 		}
 		s := streams[event.Package]
 		if strings.HasPrefix(event.Test, "Test") {
@@ -119,7 +119,7 @@ func distinct(all []Target) (targets []Target) {
 		})
 		if at >= 0 {
 			targets[at].Package = cmp.Or(targets[at].Package, t.Package)
-			targets[at].clues = append(targets[at].clues, t.clues...)
+			targets[at].logClues = append(targets[at].logClues, t.logClues...)
 		} else if len(targets) <= maxTargets {
 			targets = append(targets, t)
 		}
@@ -127,8 +127,8 @@ func distinct(all []Target) (targets []Target) {
 	return targets
 }
 
-// A stream parses a sequence of go test output in which packages print one after the other.
-type stream struct {
+// A logParser parses a sequence of go test output in which packages print one after the other.
+type logParser struct {
 	targets []Target // the failed tests of the packages that have ended
 	partial string   // the beginning of a line whose end has not come yet
 
@@ -147,7 +147,7 @@ type stream struct {
 	suspect string            // the first test on a stack of a crash
 }
 
-func (s *stream) fail(test string) {
+func (s *logParser) fail(test string) {
 	if len(s.failed) <= 10*maxTargets && !slices.Contains(s.failed, test) {
 		s.failed = append(s.failed, test)
 	}
@@ -165,7 +165,7 @@ func find(pattern *regexp.Regexp, line, text string) []string {
 }
 
 // write reads the output of an event. test2json divides a long line into several events.
-func (s *stream) write(output string) {
+func (s *logParser) write(output string) {
 	s.partial += output[:min(len(output), maxLine-len(s.partial))]
 	if strings.HasSuffix(output, "\n") {
 		line := s.partial
@@ -174,10 +174,10 @@ func (s *stream) write(output string) {
 	}
 }
 
-// continuation is the smallest indentation that package testing gives to the later lines of a message.
-const continuation = "        "
+// continuationIndent is the smallest indentation that package testing gives to the later lines of a message.
+const continuationIndent = "        "
 
-func (s *stream) read(line string) {
+func (s *logParser) read(line string) {
 	line = strings.TrimRight(line, " \r\n")
 	if strings.ContainsAny(line, "\x1b^") {
 		line = escapes.ReplaceAllString(line, "")
@@ -194,7 +194,7 @@ func (s *stream) read(line string) {
 			s.section = verdict.Leak
 		}
 	} else {
-		if s.open != nil && strings.Contains(line, continuation) {
+		if s.open != nil && strings.Contains(line, continuationIndent) {
 			s.open.gist = s.open.gist.With(wordsAfter(s.prefix, line))
 		}
 		s.readStacks(line)
@@ -212,7 +212,7 @@ func wordsAfter(prefix int, line string) []string {
 
 // readFraming reads a line that says which test prints, or how a test or a package has ended. It returns false for any
 // other line.
-func (s *stream) readFraming(line string) bool {
+func (s *logParser) readFraming(line string) bool {
 	if m := find(startLine, line, "=== "); m != nil {
 		s.current, s.section, s.suspect = m[2], "", ""
 		s.setRunning(m[2], m[1] != "PAUSE")
@@ -247,8 +247,8 @@ func (s *stream) readFraming(line string) bool {
 }
 
 // setRunning notes whether a top-level test runs. With -v, the results of subtests come only when it has ended.
-func (s *stream) setRunning(test string, runs bool) {
-	if test != topOf(test) {
+func (s *logParser) setRunning(test string, runs bool) {
+	if test != topLevelTest(test) {
 		return
 	}
 	s.running = slices.DeleteFunc(s.running, func(other string) bool { return other == test })
@@ -259,7 +259,7 @@ func (s *stream) setRunning(test string, runs bool) {
 
 // failUnfinished marks as failed the tests that were running when the process of a failed package exited, for example
 // by log.Fatal. prefix is the number of words that the CI system puts before each line.
-func (s *stream) failUnfinished(prefix int) {
+func (s *logParser) failUnfinished(prefix int) {
 	if s.stacks > 0 && (s.section == verdict.Panics || s.section == verdict.Deadlock) { // The stacks name the test.
 		return
 	}
@@ -270,7 +270,7 @@ func (s *stream) failUnfinished(prefix int) {
 }
 
 // readStacks reads a line that may belong to a crash, a timeout or a data race.
-func (s *stream) readStacks(line string) {
+func (s *logParser) readStacks(line string) {
 	has := func(text string) bool { return strings.Contains(line, text) }
 	switch {
 	case has("panic: test timed out"), has("all goroutines are asleep"):
@@ -296,7 +296,7 @@ func (s *stream) readStacks(line string) {
 
 // readFrame reads a line of a stack trace, and notes the source lines that may identify the failure: the innermost line
 // of a crash or of a racing access, and every line at which a goroutine waits.
-func (s *stream) readFrame(line string) {
+func (s *logParser) readFrame(line string) {
 	if m := find(runningLine, line, "Test"); m != nil && s.section == verdict.Deadlock && s.stacks == 0 {
 		s.fail(m[1])
 	}
@@ -323,7 +323,7 @@ func (s *stream) readFrame(line string) {
 
 // note adds a clue to a test. Of a test with many clues, it keeps the first and the last ones. It returns the kept
 // clue, which is valid until the next call.
-func (s *stream) note(test string, c clue) *clue {
+func (s *logParser) note(test string, c clue) *clue {
 	s.open = nil
 	if test == "" && (c.symptom == "" || slices.ContainsFunc(s.clues[""], c.equal)) {
 		return nil
@@ -336,9 +336,9 @@ func (s *stream) note(test string, c clue) *clue {
 }
 
 // endPackage turns the failed tests into targets. A crash in another goroutine than the test's has no line "--- FAIL".
-func (s *stream) endPackage(path string) {
+func (s *logParser) endPackage(path string) {
 	crashed := s.stacks > 0 && (s.section == verdict.Panics || s.section == verdict.Deadlock && len(s.failed) == 0)
-	if s.suspect == "" || s.suspect == topOf(s.current) {
+	if s.suspect == "" || s.suspect == topLevelTest(s.current) {
 		s.suspect = s.current
 	}
 	if crashed && s.suspect != "" {
@@ -349,10 +349,10 @@ func (s *stream) endPackage(path string) {
 			continue
 		}
 		clues := slices.Concat(s.clues[test], s.clues[""])
-		if top := topOf(test); top != test { // A subtest may report through its parent's testing.T.
+		if top := topLevelTest(test); top != test { // A subtest may report through its parent's testing.T.
 			clues = append(clues, s.clues[top]...)
 		}
-		s.targets = append(s.targets, Target{Package: path, Test: test, logged: true, clues: clues})
+		s.targets = append(s.targets, Target{Package: path, Test: test, fromLog: true, logClues: clues})
 	}
-	*s = stream{targets: distinct(s.targets), clues: map[string][]clue{}}
+	*s = logParser{targets: distinct(s.targets), clues: map[string][]clue{}}
 }

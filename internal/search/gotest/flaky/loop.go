@@ -23,7 +23,7 @@ const (
 	// firstLoopFor is how long the loop, which repeats the test with plain go test, runs before the simulation is
 	// built. That build usually takes longer.
 	firstLoopFor = 8 * time.Second
-	turnFor      = time.Second // how long one variant runs before the next variant gets a turn
+	turnLength   = time.Second // how long one variant runs before the next variant gets a turn
 	// The time limit of a process is firstLimit plus what its rounds (repetitions of the test) have taken before. After
 	// a timeout, lastLimit replaces firstLimit; it outlasts the usual timeouts of tests.
 	firstLimit, lastLimit = 12 * time.Second, 45 * time.Second
@@ -40,14 +40,14 @@ type looper struct {
 	variants []*variant
 	problem  error // why there are no variants
 
-	accepted  []acceptedFailure // the failures that accepted.yaml lists
-	known     []Target          // failures that have been examined
-	sightings []sighting        // the failures that count
-	uncounted []string          // descriptions of the failures that are artifacts of the loop
-	timeouts  []sighting        // processes that have timed out, although other processes have passed
-	timedOut  int               // the number of processes in timeouts, plus those that ran beside them
-	lost      string            // why a round has no result, from the first process that has such a round
-	rounds    account.Account   // counts a round that has timed out only as started
+	accepted   []acceptedFailure // the failures that accepted.yaml lists
+	known      []Target          // failures that have been examined
+	sightings  []sighting        // the failures that count
+	uncounted  []string          // descriptions of the failures that are artifacts of the loop
+	timeouts   []sighting        // processes that have timed out, although other processes have passed
+	timedOut   int               // the number of processes in timeouts, plus those that ran beside them
+	lostReason string            // why a round has no result, from the first process that has such a round
+	rounds     account.Account   // counts a round that has timed out only as started
 }
 
 // A sighting is a failure of the loop.
@@ -74,11 +74,11 @@ func (l *looper) hasWanted() bool {
 // that run the whole package. Unless the user has given a log that identifies the failure, that phase continues after a
 // failure, because the user may have seen a different failure.
 func (l *looper) next(isFirst bool) *variant {
-	if l.hasWanted() && (!isFirst || len(l.target.clues) > 0) || len(l.timeouts) >= maxTimeouts {
+	if l.hasWanted() && (!isFirst || len(l.target.logClues) > 0) || len(l.timeouts) >= maxTimeouts {
 		return nil
 	}
 	return next(l.variants, func(v *variant) bool {
-		return v.runs < l.config.Seeds && (!isFirst || v.isUntried() || v.company != inPackage && l.timeouts == nil)
+		return v.runs < l.config.Seeds && (!isFirst || v.isUntried() || v.runsBeside != inPackage && l.timeouts == nil)
 	})
 }
 
@@ -99,12 +99,12 @@ func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (sp
 			l.readAccepted(&b.Package)
 		}
 		if v.binary.problem != nil {
-			v.ended = gotest.LastLines(v.binary.problem.Error(), 1)
+			v.endReason = gotest.LastLines(v.binary.problem.Error(), 1)
 			continue
 		}
-		took := l.turn(ctx, v, min(turnFor, limit-spent), limit-spent)
+		took := l.turn(ctx, v, min(turnLength, limit-spent), limit-spent)
 		// The whole package has given no result, and would only be slower with the race detector.
-		if v.company == inPackage && v.runs == 0 {
+		if v.runsBeside == inPackage && v.runs == 0 {
 			l.endPackage(v)
 		}
 		v.spent, spent = v.spent+took, spent+took
@@ -115,8 +115,8 @@ func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (sp
 // endPackage ends every variant that runs all tests of the same package as the variant ended, with the same reason.
 func (l *looper) endPackage(ended *variant) {
 	for _, v := range l.variants {
-		if v.company == inPackage && v.binary.Package.Path == ended.binary.Package.Path {
-			v.ended = cmp.Or(v.ended, ended.ended)
+		if v.runsBeside == inPackage && v.binary.Package.Path == ended.binary.Package.Path {
+			v.endReason = cmp.Or(v.endReason, ended.endReason)
 		}
 	}
 }
@@ -124,14 +124,14 @@ func (l *looper) endPackage(ended *variant) {
 // limitOf returns the time limit of a process of a variant. left is the time that remains in this phase of the loop.
 func (l *looper) limitOf(v *variant, left time.Duration) time.Duration {
 	switch {
-	case v.company == inPackage:
-		return max(l.config.For/8, turnFor)
-	case v.binary.first == nil:
+	case v.runsBeside == inPackage:
+		return max(l.config.For/8, turnLength)
+	case v.binary.firstPassed == nil:
 		return max(firstLimit, left)
 	case len(l.timeouts) > 0:
-		return lastLimit + 2*overload*v.binary.first.Took
+		return lastLimit + 2*loadPerCore*v.binary.firstPassed.Took
 	}
-	return firstLimit + 2*overload*v.binary.first.Took
+	return firstLimit + 2*loadPerCore*v.binary.firstPassed.Took
 }
 
 // turn runs a variant for some time, or until it has a new failure. It returns the time used: the elapsed time or the
@@ -143,21 +143,21 @@ func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duratio
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var found []sighting
-	began, cpu, isProbe := time.Now(), time.Duration(0), b.first == nil && !m.WholePackage
+	began, cpu, isProbe := time.Now(), time.Duration(0), b.firstPassed == nil && !m.WholePackage
 	spent := func() time.Duration { return max(time.Since(began), cpu/time.Duration(cores)) }
 	err := b.Repeat(running, m, limit, func(e loop.Ended) bool {
 		cpu += e.CPU
 		v.count(e, limit)
-		if s := (sighting{loop.Sighting{Ended: e, Mode: m}, b.Test}); l.note(s) {
+		if s := (sighting{loop.Sighting{Ended: e, Mode: m}, b.Test}); l.recordSighting(s) {
 			found = append(found, s)
 			stop()
 		}
-		return found == nil && !isProbe && v.ended == "" && v.runs < l.config.Seeds && spent() < length
+		return found == nil && !isProbe && v.endReason == "" && v.runs < l.config.Seeds && spent() < length
 	})
 	took := spent()
 	l.rounds = l.rounds.Plus(loop.Unfinished(err))
 	if err != nil && running.Err() == nil {
-		v.ended = err.Error()
+		v.endReason = err.Error()
 	}
 	l.judgeAll(v, found, func(m loop.Mode, more func(loop.Ended) bool) {
 		err := b.Repeat(ctx, m, limit, more)
@@ -172,7 +172,7 @@ func (l *looper) turn(ctx context.Context, v *variant, length, left time.Duratio
 // count adds the rounds of a process to the variant's totals. limit is the time limit that the process had.
 func (v *variant) count(e loop.Ended, limit time.Duration) {
 	v.passed, v.runs = v.passed+e.Passed, v.runs+e.Passed
-	if v.company == alone && e.Failure == nil {
+	if v.runsBeside == alone && e.Failure == nil {
 		v.binary.took, v.binary.cpu = v.binary.took+e.Took, v.binary.cpu+e.CPU
 	}
 	switch {
@@ -180,24 +180,25 @@ func (v *variant) count(e loop.Ended, limit time.Duration) {
 	case e.Failure != nil:
 		v.runs++
 	case e.Lost != "": // why the last round has no result
-		v.ended = e.Lost
-	case e.Passed > 0 && v.binary.first == nil && v.company == alone:
-		v.binary.first = &e
+		v.endReason = e.Lost
+	case e.Passed > 0 && v.binary.firstPassed == nil && v.runsBeside == alone:
+		v.binary.firstPassed = &e
 	case v.runs > 0:
 	case len(e.Skipped) > 0:
-		v.ended = "the test skips itself"
+		v.endReason = "the test skips itself"
 	case e.Took >= limit:
-		v.ended = fmt.Sprintf("the tests take longer than %v", limit.Round(time.Second))
+		v.endReason = fmt.Sprintf("the tests take longer than %v", limit.Round(time.Second))
 	default:
-		v.ended = "the test does not run"
+		v.endReason = "the test does not run"
 	}
 }
 
-// note counts the rounds of a process. It reports whether the process has a new failure, which has to be judged.
-func (l *looper) note(s sighting) (isNew bool) {
+// recordSighting counts the rounds of a process. It reports whether the process has a new failure, which has to be
+// judged.
+func (l *looper) recordSighting(s sighting) (isNew bool) {
 	l.rounds = l.rounds.Plus(s.Account())
 	if s.Failure == nil {
-		l.lost = cmp.Or(l.lost, s.Lost)
+		l.lostReason = cmp.Or(l.lostReason, s.Lost)
 		return false
 	}
 	if l.isAccepted(s) || slices.ContainsFunc(l.known, func(t Target) bool { return t.matches(s.finding()) }) {
@@ -216,7 +217,7 @@ const maxKnown = 10
 func (l *looper) judgeAll(v *variant, open []sighting, repeat loop.Repeater) {
 	control := func(m loop.Mode, more func(loop.Ended) bool) {
 		repeat(m, func(e loop.Ended) bool {
-			if s := (sighting{loop.Sighting{Ended: e, Mode: m}, v.binary.Test}); l.note(s) {
+			if s := (sighting{loop.Sighting{Ended: e, Mode: m}, v.binary.Test}); l.recordSighting(s) {
 				open = append(open, s)
 			}
 			return more(e)
@@ -258,17 +259,17 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 	fmt.Fprintf(l.config.Out, "%v has failed in run %d: %s\n  %s\n", v, v.runs, f.Key, shown)
 	own := targetOf(f)
 	passed := max(v.passed-s.Passed, 0)
-	if v.company == underLoad { // This variant runs only after the test has passed without load.
+	if v.runsBeside == underLoad { // This variant runs only after the test has passed without load.
 		passed++
 	}
 	s.Sighting = loop.Examine(s.Ended, s.Mode, passed, repeat, func(e loop.Ended) bool {
 		other := sighting{loop.Sighting{Ended: e}, s.test}
 		return own.matches(other.finding()) && !l.isAccepted(other)
 	})
-	if isLogged || l.counts(s) {
+	if isLogged || l.isRealFailure(s) {
 		l.sightings, l.known = append(l.sightings, s), append(l.known, own)
 		if len(l.sightings) >= maxKnown {
-			v.ended = "the test fails in too many ways"
+			v.endReason = "the test fails in too many ways"
 		}
 		return ""
 	}
@@ -282,7 +283,7 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 	case loop.Collision:
 		v.binary.oneProcess = true
 	default:
-		v.ended = "no run passes"
+		v.endReason = "no run passes"
 	}
 	return s.Aside // the reason for which this artifact is set aside
 }
@@ -290,9 +291,9 @@ func (l *looper) judge(v *variant, s sighting, repeat loop.Repeater) account.Rea
 // fewRuns is the longest streak of failing runs that is still attributed to chance in a flaky test.
 const fewRuns = 10
 
-// counts reports whether an examined failure is the test's own, and not an artifact of the loop. A data race within the
-// first round always counts.
-func (l *looper) counts(s sighting) bool {
+// isRealFailure reports whether an examined failure is the test's own, and not an artifact of the loop. A data race
+// within the first round always counts.
+func (l *looper) isRealFailure(s sighting) bool {
 	return s.Artifact == loop.NoArtifact || verdict.SymptomOf(s.Failure) == verdict.DataRace && s.Passed == 0 ||
 		s.Artifact == loop.NoPass && s.Rate.Runs <= fewRuns && l.hasPassed()
 }

@@ -45,7 +45,7 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 		races = races[1:]
 	}
 	for _, p := range packages {
-		if !declares(p, topOf(l.target.Test)) {
+		if !declares(p, topLevelTest(l.target.Test)) {
 			continue
 		}
 		p.Failures = c.Failures
@@ -54,7 +54,7 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 			b := &plainBinary{Test: test, race: race, oneRound: p.Ginkgo} // Ginkgo refuses -count.
 			// The company is what runs beside the test.
 			for _, company := range []company{alone, underLoad, inPackage} {
-				l.variants = append(l.variants, &variant{binary: b, company: company})
+				l.variants = append(l.variants, &variant{binary: b, runsBeside: company})
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func declares(p gotest.Package, function string) bool {
 		if !gotest.IsTestFile(entry.Name()) {
 			return false
 		}
-		text, _ := os.ReadFile(p.Compiled(filepath.Join(p.Folder, entry.Name())))
+		text, _ := os.ReadFile(p.CompiledFile(filepath.Join(p.Folder, entry.Name())))
 		return bytes.Contains(text, []byte("func "+function+"("))
 	})
 }
@@ -87,7 +87,7 @@ type acceptedFailure struct {
 func (l *looper) readAccepted(p *gotest.Package) {
 	p.Vocabulary = message.VocabularyOf(p.Binary)
 	// Ignore the error: the simulated search reports a damaged list of accepted failures.
-	files, _ := accept.OfTest(p.FailureFolder(search.WorkingFolder()), p.Path+"."+topOf(l.target.Test))
+	files, _ := accept.OfTest(p.FailureFolder(search.WorkingFolder()), p.Path+"."+topLevelTest(l.target.Test))
 	for _, file := range files {
 		// Early versions guessed a failure's key from the test's output. HasGuessedKey recognizes their files by the
 		// missing version of the simulated machine. A file that the loop has written lacks that version too, but its
@@ -100,6 +100,6 @@ func (l *looper) readAccepted(p *gotest.Package) {
 // isAccepted reports whether a failure of the loop has the identity of an accepted failure.
 func (l *looper) isAccepted(s sighting) bool {
 	return slices.ContainsFunc(l.accepted, func(a acceptedFailure) bool {
-		return a.binary == s.test.Package.Binary && a.IsPlain(s.Failure, s.Output)
+		return a.binary == s.test.Package.Binary && a.IsInPlainRun(s.Failure, s.Output)
 	})
 }

@@ -37,7 +37,7 @@ func (l *looper) addTo(r *search.Result) {
 		f.Loop = looped
 		r.Findings = append(r.Findings, f)
 		for i, t := range r.Tests {
-			if t.Package == f.Package && topOf(t.Test) == topOf(f.Test) {
+			if t.Package == f.Package && topLevelTest(t.Test) == topLevelTest(f.Test) {
 				r.Tests[i].Status = search.HasFailed
 			}
 		}
@@ -58,12 +58,12 @@ func (l *looper) summary() (tried, untried []string, runs int) {
 	}
 	for _, v := range l.variants {
 		switch {
-		case v.passed > 0, v.runs > 0 && v.ended == "":
-			tried, runs = withOnce(tried, v.String()), runs+v.runs
-		case v.ended != "":
-			untried = withOnce(untried, fmt.Sprintf("%v (%s)", v, v.ended))
+		case v.passed > 0, v.runs > 0 && v.endReason == "":
+			tried, runs = appendUnique(tried, v.String()), runs+v.runs
+		case v.endReason != "":
+			untried = appendUnique(untried, fmt.Sprintf("%v (%s)", v, v.endReason))
 		default:
-			untried = withOnce(untried, v.String())
+			untried = appendUnique(untried, v.String())
 		}
 	}
 	return tried, untried, runs
@@ -86,8 +86,8 @@ func (l *looper) describeDoubt() string {
 	case len(l.timeouts) > 0 && l.hasPassed():
 		return "; it hangs or only takes long in some runs of plain go test: " +
 			l.timeouts[len(l.timeouts)-1].Failure.Message
-	case l.lost != "":
-		return "; " + l.lost
+	case l.lostReason != "":
+		return "; " + l.lostReason
 	}
 	return ""
 }

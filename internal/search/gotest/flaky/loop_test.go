@@ -22,13 +22,13 @@ func TestProcessCountDependsOnLoadAndOnHowMuchTheTestSleeps(t *testing.T) {
 	computes := &loop.Ended{Took: time.Second, CPU: time.Second}
 	sleeps := &loop.Ended{Took: time.Second, CPU: time.Millisecond}
 	for want, v := range map[int]variant{
-		1:  {binary: &plainBinary{first: sleeps, oneProcess: true}},
-		2:  {binary: &plainBinary{first: computes}},
-		14: {binary: &plainBinary{first: computes}, company: underLoad},
-		48: {binary: &plainBinary{first: sleeps}},
-		60: {binary: &plainBinary{first: sleeps}, company: underLoad},
+		1:  {binary: &plainBinary{firstPassed: sleeps, oneProcess: true}},
+		2:  {binary: &plainBinary{firstPassed: computes}},
+		14: {binary: &plainBinary{firstPassed: computes}, runsBeside: underLoad},
+		48: {binary: &plainBinary{firstPassed: sleeps}},
+		60: {binary: &plainBinary{firstPassed: sleeps}, runsBeside: underLoad},
 	} {
-		v.binary.took, v.binary.cpu = v.binary.first.Took, v.binary.first.CPU
+		v.binary.took, v.binary.cpu = v.binary.firstPassed.Took, v.binary.firstPassed.CPU
 		require.Equal(t, want, v.mode(4).Processes)
 	}
 }
@@ -47,9 +47,9 @@ func TestLoopInWhichTheTestNeverCompletesIsReportedAsNotTried(t *testing.T) {
 
 func TestTimeoutOfTheLoopIsNeitherFailureNorPass(t *testing.T) {
 	v := &variant{binary: &plainBinary{}, passed: 5}
-	l, s := looper{config: silent, variants: []*variant{v}}, sighting{}
+	l, s := looper{config: silentConfig, variants: []*variant{v}}, sighting{}
 	s.Failure = &explore.Failure{Kind: string(verdict.OutOfSteps), Key: "no end at a.go:5"}
-	require.True(t, l.note(s))
+	require.True(t, l.recordSighting(s))
 	l.judgeAll(v, []sighting{s}, nil)
 	require.Empty(t, l.sightings)
 	require.Equal(t, "1 run timed out", l.account().Doubts())
@@ -63,20 +63,20 @@ func TestSimulationLooksForEachFailureOfTheLoop(t *testing.T) {
 		ts.loop.sightings = append(ts.loop.sightings, s)
 	}
 	for _, s := range ts.loop.sightings {
-		ts.followLoop()
+		ts.seekLoopFailure()
 		require.False(t, ts.isDone())
 		ts.result.Findings = append(ts.result.Findings, s.finding())
 	}
-	ts.followLoop()
+	ts.seekLoopFailure()
 	require.True(t, ts.isDone())
 }
 
 func TestTheRaceDetectorVariantRunsBeforeTheVariantUnderLoad(t *testing.T) {
-	plain := &plainBinary{first: &loop.Ended{}}
-	all := []*variant{{binary: plain}, {binary: plain, company: underLoad}, {binary: &plainBinary{race: true}}}
+	plain := &plainBinary{firstPassed: &loop.Ended{}}
+	all := []*variant{{binary: plain}, {binary: plain, runsBeside: underLoad}, {binary: &plainBinary{race: true}}}
 	for _, want := range []int{0, 2, 1} {
 		require.Same(t, all[want], next(all, func(*variant) bool { return true }))
-		all[want].spent += turnFor
+		all[want].spent += turnLength
 	}
 }
 
@@ -85,11 +85,11 @@ func TestTheRaceDetectorVariantRunsBeforeTheVariantUnderLoad(t *testing.T) {
 func TestFewFailingRunsCountIfAnotherVariantHasPassed(t *testing.T) {
 	l, s := looper{variants: []*variant{{}}}, sighting{}
 	s.Failure, s.Artifact, s.Rate.Runs = &explore.Failure{}, loop.NoPass, 2
-	require.False(t, l.counts(s))
+	require.False(t, l.isRealFailure(s))
 	l.variants[0].passed = 1
-	require.True(t, l.counts(s))
+	require.True(t, l.isRealFailure(s))
 	s.Rate.Runs = 21
-	require.False(t, l.counts(s))
+	require.False(t, l.isRealFailure(s))
 }
 
 // A round is one run of the test within a process of the loop. The account must have every round.
@@ -102,13 +102,13 @@ func TestEveryRoundOfTheLoopIsCounted(t *testing.T) {
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		v, m := &variant{binary: &plainBinary{}}, loop.Mode{Processes: rapid.IntRange(1, 2).Draw(t, "processes")}
-		ts := targetSearch{loop: looper{config: silent, variants: []*variant{v}}}
+		ts := targetSearch{loop: looper{config: silentConfig, variants: []*variant{v}}}
 		var found []sighting
 		passed, lost := 0, false
 		for _, e := range rapid.SliceOfN(ends, 1, 4).Draw(t, "ends") {
 			v.count(e, time.Minute)
 			passed, lost = passed+e.Passed, lost || e.Lost != ""
-			if s := (sighting{Sighting: loop.Sighting{Ended: e, Mode: m}}); ts.loop.note(s) {
+			if s := (sighting{Sighting: loop.Sighting{Ended: e, Mode: m}}); ts.loop.recordSighting(s) {
 				found = append(found, s)
 			}
 		}

@@ -66,7 +66,7 @@ func stagesOf(t Target, c search.Config) (stages []stage) {
 		{delays: short, race: true}, {delays: busy, race: true},
 		{delays: busy, whole: true}, {delays: short, race: true, whole: true}, {delays: long},
 	} {
-		s.race, s.whole = s.race || race, s.whole && t.Test != topOf(t.Test)
+		s.race, s.whole = s.race || race, s.whole && t.Test != topLevelTest(t.Test)
 		if c.LongDelays {
 			s.delays = long
 		}
@@ -125,11 +125,11 @@ type plan struct {
 	target Target
 	done   []doneStep
 
-	found      bool // The simulation has the wanted failure.
-	onlyTiming bool // All failures of the simulation have needed the delays of a busy machine.
-	ignored    bool // A run has failed at a wanted line with another message.
-	loopOpen   bool // The loop can use more time.
-	loopFound  bool // The loop has the wanted failure.
+	found       bool // The simulation has the wanted failure.
+	onlyTiming  bool // All failures of the simulation have needed the delays of a busy machine.
+	ignored     bool // A run has failed at a wanted line with another message.
+	canLoopMore bool // The loop can use more time.
+	loopFound   bool // The loop has the wanted failure.
 }
 
 // next returns the next step. It is not ok if the search is over.
@@ -151,14 +151,14 @@ func (p plan) nextIn(current phase) (step, bool) {
 	left, seeds := p.leftFor(current), min(c.Seeds, firstPassRuns)
 	switch current {
 	case firstLoop:
-		return step{isLoop: true, limit: min(firstLoopFor, c.For/4)}, isNew && p.loopOpen
+		return step{isLoop: true, limit: min(firstLoopFor, c.For/4)}, isNew && p.canLoopMore
 	case firstPass:
 		return p.nextInPass(current, stagesOf(p.target, c), max(left, c.For/2), seeds, c.Base)
 	case secondPass:
 		s, ok := p.nextInPass(current, p.quickStages(firstPass), left, c.Seeds-seeds, c.Base+1)
 		return s, ok && c.Seeds > seeds && left > c.For/10
 	case lastLoop:
-		return step{isLoop: true, limit: left}, isNew && p.loopOpen && !p.found
+		return step{isLoop: true, limit: left}, isNew && p.canLoopMore && !p.found
 	case thirdPass:
 		s, ok := p.nextInPass(current, stagesOf(p.target, c), max(left, c.For/10), seeds, c.Base+2)
 		return s, ok && p.loopFound && len(p.stepsOf(lastLoop)) > 0 && slices.ContainsFunc(p.done, doneStep.isTried)
@@ -169,7 +169,7 @@ func (p plan) nextIn(current phase) (step, bool) {
 		limit := max(p.leftFor(firstPass), c.For/2) / 6
 		s := step{stage: stage{delays: short, race: true}, limit: max(limit, time.Second), seeds: seeds, base: c.Base}
 		// The target's clues are the lines at which the user's log shows that the test may have failed.
-		return s, isNew && p.found && p.onlyTiming && len(p.target.clues) == 0 &&
+		return s, isNew && p.found && p.onlyTiming && len(p.target.logClues) == 0 &&
 			p.hasTried(stage{delays: busy}) && !p.hasTried(s.stage)
 	}
 }
@@ -183,11 +183,11 @@ func (p plan) nextInPass(current phase, stages []stage, total time.Duration, see
 	}
 	if len(done) > 0 {
 		last := done[len(done)-1]
-		if last.isTried() && p.loopOpen {
+		if last.isTried() && p.canLoopMore {
 			return step{isLoop: true, limit: min(last.took, last.limit), stage: last.stage, stages: last.stages}, true
 		}
 		// If no stage could run so far, give up, unless the target is a subtest that may need its sibling subtests.
-		needsOthers := !last.stage.whole && p.target.Test != topOf(p.target.Test) && last.hasSubtest
+		needsOthers := !last.stage.whole && p.target.Test != topLevelTest(p.target.Test) && last.hasSubtest
 		if !slices.ContainsFunc(p.done, doneStep.isTried) && !needsOthers {
 			return step{}, false
 		}
@@ -207,7 +207,7 @@ func (p plan) nextInPass(current phase, stages []stage, total time.Duration, see
 		if len(p.quickStages(current)) == 0 { // Otherwise the time that is left over is kept for the second pass.
 			seconds = max(seconds, left.Seconds()*weightOf(s)/weightOf(stages[i:]...))
 		}
-		if p.loopOpen {
+		if p.canLoopMore {
 			seconds /= 2
 		}
 		limit := time.Duration(max(math.Round(seconds), 1)) * time.Second

@@ -100,7 +100,7 @@ func (t Target) packages(given []string) []string {
 // isWanted reports whether a failure ends the search of the target. An accepted failure ends the search only if the CI
 // log shows it.
 func (t Target) isWanted(f explain.Finding) bool {
-	return t.matches(f) && (t.logged || f.Accepted == "") || len(t.clues) == 0 && f.Accepted == ""
+	return t.matches(f) && (t.fromLog || f.Accepted == "") || len(t.logClues) == 0 && f.Accepted == ""
 }
 
 // A targetSearch is the search of one target. It runs stages, which are kinds of simulated search, and the loop, which
@@ -130,7 +130,7 @@ func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
 	for p := (plan{config: c}); ctx.Err() == nil; {
 		p.target, p.found, p.ignored = ts.Target, ts.isDone(), ts.ignored != nil
 		p.onlyTiming = !slices.ContainsFunc(ts.result.Findings, needsNoTiming)
-		p.loopOpen, p.loopFound = ts.loop.next(len(p.done) == 0) != nil, ts.loop.hasWanted()
+		p.canLoopMore, p.loopFound = ts.loop.next(len(p.done) == 0) != nil, ts.loop.hasWanted()
 		s, ok := p.next()
 		if !ok {
 			break
@@ -145,7 +145,7 @@ func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
 		default:
 			done = ts.search(s, c, do)
 		}
-		ts.followLoop()
+		ts.seekLoopFailure()
 		p.done = append(p.done, done)
 	}
 	ts.loop.addTo(&ts.result)
@@ -157,12 +157,12 @@ func needsNoTiming(f explain.Finding) bool { return f.Kind != explain.Timing }
 // isDone reports whether the simulation has the wanted failure.
 func (ts *targetSearch) isDone() bool { return slices.ContainsFunc(ts.result.Findings, ts.isWanted) }
 
-// followLoop makes the search look for the loop's first failure that the simulation has not found. It does nothing if a
-// log already says which failure is wanted.
-func (ts *targetSearch) followLoop() {
+// seekLoopFailure makes the search look for the loop's first failure that the simulation has not found. It does nothing
+// if a log already says which failure is wanted.
+func (ts *targetSearch) seekLoopFailure() {
 	for _, s := range ts.loop.sightings {
-		if len(ts.loop.target.clues) == 0 && !slices.ContainsFunc(ts.result.Findings, s.isReportedAs) {
-			ts.clues = cluesOf(s.finding())
+		if len(ts.loop.target.logClues) == 0 && !slices.ContainsFunc(ts.result.Findings, s.isReportedAs) {
+			ts.logClues = cluesOf(s.finding())
 			return
 		}
 	}
@@ -176,7 +176,7 @@ func (ts *targetSearch) find(c search.Config, g goal, do searcher) (search.Resul
 		mu.Lock()
 		defer mu.Unlock()
 		if g.mayBeTimeout(f) && len(ts.timeouts) < maxTimeoutKeys {
-			ts.timeouts = withOnce(ts.timeouts, f.Key)
+			ts.timeouts = appendUnique(ts.timeouts, f.Key)
 		}
 		return g.mayBeTimeout(f)
 	}
@@ -232,7 +232,7 @@ func (ts *targetSearch) search(s step, c search.Config, do searcher) doneStep {
 	case err != nil:
 		ts.err, ts.untried = cmp.Or(ts.err, err), append(ts.untried, fmt.Sprintf("%v (%v)", s.stage, err))
 	case runs > 0 || !s.stage.beside: // The account reports a neighbor test that was left out.
-		ts.tried = withOnce(ts.tried, s.stage.String())
+		ts.tried = appendUnique(ts.tried, s.stage.String())
 	}
 	return doneStep{step: s, took: r.Took, runs: runs, unable: err != nil, hasSubtest: hasSubtest(r)}
 }
@@ -248,7 +248,7 @@ func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
 	return c
 }
 
-func withOnce(list []string, s string) []string {
+func appendUnique(list []string, s string) []string {
 	if slices.Contains(list, s) {
 		return list
 	}

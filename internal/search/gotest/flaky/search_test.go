@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-var silent = search.Config{Out: io.Discard}
+var silentConfig = search.Config{Out: io.Discard}
 
 func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 	// The logged test has failed at a_test.go:9 with "got 1".
@@ -38,7 +38,7 @@ func TestSearchEndsAtTheWantedFailure(t *testing.T) {
 			}
 			return r, nil
 		}
-		r, err := searchWith(t.Context(), silent, Options{}, []Target{c.target}, run)
+		r, err := searchWith(t.Context(), silentConfig, Options{}, []Target{c.target}, run)
 		require.NoError(t, err, name)
 		require.Equal(t, c.outcome, r.Flaky[0].Outcome, name)
 		require.Equal(t, c.searches, r.Runs(), name)
@@ -96,7 +96,7 @@ func TestSubtestThatDoesNotRunIsNoPass(t *testing.T) {
 				}
 				return search.Result{Tests: []search.Searchable{test}}, errors.New("nothing can be searched")
 			}
-			r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA/x"}}, run)
+			r, err := searchWith(t.Context(), silentConfig, Options{}, []Target{{Test: "TestA/x"}}, run)
 			require.Equal(t, want, r.Flaky[0].Outcome)
 			require.Equal(t, want == search.NotSearched, err != nil)
 		}
@@ -139,7 +139,7 @@ func TestTightTimeoutDoesNotHideADataRace(t *testing.T) {
 		}
 		return r, nil
 	}
-	r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA"}}, run)
+	r, err := searchWith(t.Context(), silentConfig, Options{}, []Target{{Test: "TestA"}}, run)
 	require.NoError(t, err)
 	require.Len(t, r.Findings, 2)
 }
@@ -149,7 +149,7 @@ func passing(runs int) []search.Searchable {
 }
 
 func TestSearchDoesNotPassIfOneStageCannotTell(t *testing.T) {
-	r, err := searchWith(t.Context(), silent, Options{}, []Target{{Test: "TestA"}},
+	r, err := searchWith(t.Context(), silentConfig, Options{}, []Target{{Test: "TestA"}},
 		func(c search.Config) (search.Result, error) {
 			tests := passing(5)
 			if c.Busy {
@@ -163,7 +163,7 @@ func TestSearchDoesNotPassIfOneStageCannotTell(t *testing.T) {
 
 // The loop repeats the test with plain go test.
 func TestLoopTakesTurnsWithTheSearches(t *testing.T) {
-	p := plan{config: search.Config{For: time.Minute, Seeds: 10}, loopOpen: true}
+	p := plan{config: search.Config{For: time.Minute, Seeds: 10}, canLoopMore: true}
 	var steps []string
 	for range 11 {
 		s, ok := p.next()

@@ -23,8 +23,8 @@ import (
 type Target struct {
 	Package  string // its import path; empty if that is not known
 	Test     string // as go test prints it
-	logged   bool   // whether the target comes from a log
-	clues    []clue // where the log shows the failure
+	fromLog  bool   // whether the target comes from a log
+	logClues []clue // where the log shows the failure
 	isNoTest bool   // an example, fuzz test, benchmark or whole package has failed; see otherFailures
 }
 
@@ -102,13 +102,13 @@ func readLog(name string, size int64) (string, error) {
 	return string(text), err
 }
 
-func topOf(test string) string { return strings.Split(test, "/")[0] }
+func topLevelTest(test string) string { return strings.Split(test, "/")[0] }
 
 // pattern returns the value of --run for the test, or for the whole top-level test that it belongs to.
 func (t Target) pattern(whole bool) string {
 	levels := strings.Split(t.Test, "/")
 	for i, name := range levels {
-		levels[i] = gotest.Exactly(name)
+		levels[i] = gotest.ExactPattern(name)
 	}
 	if whole {
 		return levels[0]
@@ -140,7 +140,7 @@ func cluesOf(f explain.Finding) []clue {
 		_, printed, _ := strings.Cut(f.Message, "\n")
 		return []clue{{symptom: verdict.Exits, gist: message.Of(gotest.LastLines(printed, 1))}}
 	case verdict.DataRace: // The message is the report of the race detector, which also has the other access.
-		report := stream{clues: map[string][]clue{}, section: verdict.DataRace}
+		report := logParser{clues: map[string][]clue{}, section: verdict.DataRace}
 		for line := range strings.Lines(f.Message) {
 			report.read(line)
 		}
@@ -151,16 +151,16 @@ func cluesOf(f explain.Finding) []clue {
 }
 
 // targetOf returns a target that matches the failure of a finding.
-func targetOf(f explain.Finding) Target { return Target{clues: cluesOf(f)} }
+func targetOf(f explain.Finding) Target { return Target{logClues: cluesOf(f)} }
 
 func (t Target) hasDataRace() bool {
-	return slices.ContainsFunc(t.clues, func(c clue) bool { return c.symptom == verdict.DataRace })
+	return slices.ContainsFunc(t.logClues, func(c clue) bool { return c.symptom == verdict.DataRace })
 }
 
 // has reports whether related is true for some clue of the log and some clue of the finding.
 func (t Target) has(f explain.Finding, related func(logged, found clue) bool) bool {
 	return slices.ContainsFunc(cluesOf(f), func(found clue) bool {
-		return slices.ContainsFunc(t.clues, func(logged clue) bool {
+		return slices.ContainsFunc(t.logClues, func(logged clue) bool {
 			return logged.symptom == found.symptom && logged.file == found.file && related(logged, found)
 		})
 	})

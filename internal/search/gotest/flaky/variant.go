@@ -19,12 +19,12 @@ const (
 
 // A variant is one way to run the loop. Each run of the test in a process is a round.
 type variant struct {
-	binary  *plainBinary
-	company company
-	spent   time.Duration
-	passed  int    // the number of rounds that have passed
-	runs    int    // rounds with a result
-	ended   string // why the variant gets no more turns; empty while it is still running
+	binary     *plainBinary
+	runsBeside company
+	spent      time.Duration
+	passed     int    // the number of rounds that have passed
+	runs       int    // rounds with a result
+	endReason  string // why the variant gets no more turns; empty while it is still running
 }
 
 // A plainBinary is a build of a test without the overlay, with what is known from the processes that have run it.
@@ -32,8 +32,8 @@ type plainBinary struct {
 	loop.Test
 	race bool
 
-	first   *loop.Ended // the end of the binary's first process that has passed; nil before
-	problem error       // why the binary does not build
+	firstPassed *loop.Ended // the end of the binary's first process that has passed; nil before
+	problem     error       // why the binary does not build
 	// took and cpu are the total real time and CPU time of the binary's processes without load. Their ratio shows how
 	// much the test sleeps.
 	took, cpu time.Duration
@@ -44,32 +44,32 @@ type plainBinary struct {
 
 func (v *variant) String() string {
 	if v.binary.race {
-		return "a loop of go test -race" + string(v.company)
+		return "a loop of go test -race" + string(v.runsBeside)
 	}
-	return "a loop of go test" + string(v.company)
+	return "a loop of go test" + string(v.runsBeside)
 }
 
 // isUntried reports whether the variant runs the test alone, and has not run yet.
-func (v *variant) isUntried() bool { return v.company == alone && v.spent == 0 }
+func (v *variant) isUntried() bool { return v.runsBeside == alone && v.spent == 0 }
 
 // next returns the variant that is furthest behind its share of the time, among those that have not ended and that
 // isOpen accepts. It returns nil if there is none. Variants that run the whole package get half a share, because they
 // mostly run other tests.
 func next(variants []*variant, isOpen func(*variant) bool) *variant {
 	open := slices.DeleteFunc(slices.Clone(variants), func(v *variant) bool {
-		return v.ended != "" || v.company == underLoad && v.binary.first == nil || !isOpen(v)
+		return v.endReason != "" || v.runsBeside == underLoad && v.binary.firstPassed == nil || !isOpen(v)
 	})
 	if len(open) == 0 {
 		return nil
 	}
 	weighted := func(v *variant) time.Duration {
-		switch v.company {
+		switch v.runsBeside {
 		case inPackage:
-			return 2 * (v.spent + turnFor)
+			return 2 * (v.spent + turnLength)
 		case underLoad:
-			return v.spent + turnFor/2
+			return v.spent + turnLength/2
 		default:
-			return v.spent.Round(turnFor) // A binary has a whole turn before the next one is built.
+			return v.spent.Round(turnLength) // A binary has a whole turn before the next one is built.
 		}
 	}
 	return slices.MinFunc(open, func(a, b *variant) int { return cmp.Compare(weighted(a), weighted(b)) })
@@ -78,26 +78,26 @@ func next(variants []*variant, isOpen func(*variant) bool) *variant {
 const (
 	// maxSleepers is the number of processes for each core if a test mostly sleeps.
 	maxSleepers = 12
-	// overload is the number of further processes for each core under load. Many more would fail correct tests.
-	overload = 3
+	// loadPerCore is the number of further processes for each core under load. Many more would fail correct tests.
+	loadPerCore = 3
 )
 
 // mode returns how the variant runs on the given number of cores. It runs one process at a time until a process has
 // passed.
 func (v *variant) mode(cores int) loop.Mode {
 	b := v.binary
-	m := loop.Mode{Race: b.race, Processes: 1, WholePackage: v.company == inPackage}
+	m := loop.Mode{Race: b.race, Processes: 1, WholePackage: v.runsBeside == inPackage}
 	if b.oneRound || m.WholePackage {
 		m.Rounds = 1
 	}
-	m.Spins = b.oneProcess && v.company == underLoad // The caller keeps all CPUs busy instead.
-	if b.first == nil || b.oneProcess || m.WholePackage {
+	m.Spins = b.oneProcess && v.runsBeside == underLoad // The caller keeps all CPUs busy instead.
+	if b.firstPassed == nil || b.oneProcess || m.WholePackage {
 		return m
 	}
 	// Half of the cores are left for the other threads of each process, without which goroutines do not race.
 	m.Processes = max(1, cores*min(int(b.took/max(b.cpu, 1)), 2*maxSleepers)/2)
-	if v.company == underLoad {
-		m.Processes += overload * cores
+	if v.runsBeside == underLoad {
+		m.Processes += loadPerCore * cores
 	}
 	m.Processes = min(m.Processes, loop.MaxProcesses)
 	return m

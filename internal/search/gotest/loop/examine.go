@@ -119,7 +119,7 @@ func Examine(first Ended, m Mode, passed int, repeat Repeater, isSame func(Ended
 // then serve as the control runs. The result is Gone if the control runs lack the failure, and otherwise Stands.
 func (s *Sighting) compareRounds(again sample) account.Outcome {
 	if again.Runs < 2 || !again.isConstant() || again.rounds[0] != s.Mode.Rounds {
-		return account.Stands
+		return account.StillFails
 	}
 	s.note(LaterRound, "it does so in round %d of each process: the test cannot be repeated by -count", s.Mode.Rounds)
 	return account.Gone
@@ -140,7 +140,7 @@ func (x examiner) tryAlone(s *Sighting, beside sample) account.Outcome {
 	default:
 		s.note(NoArtifact, "it may need "+others, runs)
 	}
-	return account.Stands
+	return account.StillFails
 }
 
 func (s *Sighting) note(a Artifact, format string, args ...any) {

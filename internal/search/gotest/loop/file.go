@@ -39,7 +39,7 @@ func (t Test) File(s Sighting) (explore.File, error) {
 	// The hash is part of the file's name. It covers the whole identity, so that different failures at one line get
 	// different files.
 	outcome := explore.Outcome{Failure: s.Failure, Hash: choice.HashString(0, fmt.Sprint(id, places)), Go: t.Package.Go}
-	file := explore.NewFile(t.simulated().ScenarioName(), "loop", 0, outcome, explore.Choices{})
+	file := explore.NewFile(t.asSearchTest().ScenarioName(), "loop", 0, outcome, explore.Choices{})
 	lines := evidence.Lines(file.Failure, t.Package.Module, t.Package.Folder)
 	file.Config = settings.Config{
 		Loop: settings.Encode(Record{recordVersion, s.Mode, hash}), Rate: s.Rate,

@@ -43,7 +43,7 @@ func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
 	}
 	name := t.Name
 	if t.Package.Ginkgo {
-		name = t.top()
+		name = t.topLevelName()
 	}
 	if m.WholePackage {
 		if t.runsLast(output) {
@@ -69,7 +69,7 @@ func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
 	// The failing round is the last one, unless a data race was reported earlier: a race between two rounds fails
 	// neither of them.
 	before, _, _ := strings.Cut(output, raceWarning)
-	begins := max(strings.LastIndex(before, "=== RUN   "+t.top()+"\n"), 0)
+	begins := max(strings.LastIndex(before, "=== RUN   "+t.topLevelName()+"\n"), 0)
 	e.Passed, e.Output = strings.Count(output[:begins], "--- PASS: "+name+" ("), output[begins:]
 	e.Failure = verdict.PlainRun{Output: e.Output}.Failure(t.Package)
 	return e
@@ -108,10 +108,10 @@ func hasBegun(output string) bool { return strings.Contains(output, "=== RUN ") 
 func (t Test) runsLast(output string) (runs bool) {
 	for line := range strings.Lines(output) {
 		if parts := framing.FindStringSubmatch(line); parts != nil {
-			runs = parts[1] == t.top() && strings.HasPrefix(line, "===")
+			runs = parts[1] == t.topLevelName() && strings.HasPrefix(line, "===")
 		}
 	}
-	return runs && !strings.Contains(output, ": "+t.top()+" (")
+	return runs && !strings.Contains(output, ": "+t.topLevelName()+" (")
 }
 
 const raceWarning = "WARNING: DATA RACE"
@@ -125,7 +125,7 @@ func (t Test) ownPart(output, name string) (own string, succeeded bool) {
 		if parts := framing.FindStringSubmatch(line); parts != nil {
 			current = parts[1]
 		}
-		if current == t.top() {
+		if current == t.topLevelName() {
 			b.WriteString(line)
 		}
 	}
@@ -142,7 +142,7 @@ func (t Test) ownPart(output, name string) (own string, succeeded bool) {
 		_, stacks, _ := strings.Cut(output[at:], "\ngoroutine ")
 		first, _, _ := strings.Cut(stacks, "\n\n")
 		if !failed && !strings.HasSuffix(output, "PASS\n") && !strings.HasSuffix(output, "FAIL\n") &&
-			regexp.MustCompile(`\.`+regexp.QuoteMeta(t.top())+`[.( ]`).MatchString(first) {
+			regexp.MustCompile(`\.`+regexp.QuoteMeta(t.topLevelName())+`[.( ]`).MatchString(first) {
 			return output[at+1:], false
 		}
 	}

@@ -42,18 +42,18 @@ func (e Ended) TimedOut() bool {
 
 // Account returns the account of the process's rounds. A failing round counts only as started: the caller judges it.
 func (e Ended) Account() account.Account {
-	a := account.Account{Started: e.Passed, Passed: e.Passed}.Plus(account.OfAside(account.Skipped, e.skippedRounds))
+	a := account.Account{Started: e.Passed, Passed: e.Passed}.Plus(account.OfSetAside(account.Skipped, e.skippedRounds))
 	switch {
 	case e.Failure != nil:
 		return a.Plus(account.Account{Started: 1})
 	case e.Lost != "":
-		return a.Plus(account.OfAside(account.NoResult, 1))
+		return a.Plus(account.OfSetAside(account.NoResult, 1))
 	case a.Started > 0:
 		return a
 	case len(e.Skipped) > 0:
-		return account.OfAside(account.Skipped, 1)
+		return account.OfSetAside(account.Skipped, 1)
 	}
-	return account.OfAside(account.NotRun, 1)
+	return account.OfSetAside(account.NotRun, 1)
 }
 
 // Run runs one process with a time limit. An error means that the process says nothing about the test.
@@ -93,7 +93,7 @@ func (t Test) Run(ctx context.Context, m Mode, limit time.Duration) (e Ended, _ 
 	switch {
 	case sourcetree.Refused(err) && m.IsPlain():
 		return t.readRefused(plain.Output.String(), last), err
-	case sourcetree.Unjudged(err):
+	case sourcetree.IsInconclusive(err):
 		return e, err
 	case state == nil, ctx.Err() != nil && mayBeKilled(state), state.ExitCode() == cannotExecute && !hasBegun(text):
 		return e, fmt.Errorf("its process has no result: %w: %s", cmp.Or(ctx.Err(), err), gotest.LastLines(text, 1))
@@ -189,11 +189,11 @@ func (t Test) Repeat(ctx context.Context, m Mode, limit time.Duration, more func
 	case failed == nil:
 		return nil
 	case sourcetree.Refused(failed):
-		return unfinishedError{failed, account.OfAside(account.RefusedWrite, unfinished)}
+		return unfinishedError{failed, account.OfSetAside(account.RefusedWrite, unfinished)}
 	case ctx.Err() != nil:
-		return unfinishedError{failed, account.OfAside(account.Interrupted, unfinished)}
+		return unfinishedError{failed, account.OfSetAside(account.Interrupted, unfinished)}
 	}
-	return unfinishedError{failed, account.OfAside(account.NotRun, unfinished)}
+	return unfinishedError{failed, account.OfSetAside(account.NotRun, unfinished)}
 }
 
 // unfinishedError is an error of Repeat, with the account of the processes that have ended in an error.

@@ -68,21 +68,21 @@ func (t Test) Build(ctx context.Context, o overlay.Overlay, race bool, binary st
 	return t, o.Build(ctx, folder, pattern, binary, flags...)
 }
 
-// top returns the name of the top-level test.
-func (t Test) top() string { return strings.Split(t.Name, "/")[0] }
+// topLevelName returns the name of the top-level test.
+func (t Test) topLevelName() string { return strings.Split(t.Name, "/")[0] }
 
-// simulated returns the test as a search names and selects it.
-func (t Test) simulated() run.Test {
+// asSearchTest returns the test as a search names and selects it.
+func (t Test) asSearchTest() run.Test {
 	levels := strings.Split(t.Name, "/")
 	for i := 1; i < len(levels); i++ {
-		levels[i] = gotest.Exactly(levels[i])
+		levels[i] = gotest.ExactPattern(levels[i])
 	}
 	return run.Test{Package: t.Package, Name: strings.Join(levels, "/")}
 }
 
 // arguments returns the flags of the binary that decide what runs.
 func (t Test) arguments(m Mode) []string {
-	selected := t.simulated()
+	selected := t.asSearchTest()
 	selected.Args = []string{fmt.Sprint("-test.count=", m.Rounds)}
 	if m.Short {
 		selected.Args = append(selected.Args, "-test.short")

@@ -17,12 +17,12 @@ var (
 	escape = regexp.MustCompile(`\\["nt]`)
 	// wordForm matches three or more letters. Shorter words do not count, because random values often contain them.
 	wordForm = regexp.MustCompile(`^\pL[\pL._-]+\pL$`)
-	// constant matches the values that are written as words: booleans, nil, and the parts of a date.
-	constant = regexp.MustCompile(`^(true|false|nil|null|(time\.)?(Jan(uary)?|Feb(ruary)?|Mar(ch)?|Apr(il)?|May|` +
+	// wordValue matches the values that are written as words: booleans, nil, and the parts of a date.
+	wordValue = regexp.MustCompile(`^(true|false|nil|null|(time\.)?(Jan(uary)?|Feb(ruary)?|Mar(ch)?|Apr(il)?|May|` +
 		`June?|July?|Aug(ust)?|Sep(tember)?|Oct(ober)?|(Nov|Dec)(ember)?|(Mon|Tues?|Wed(nes)?|Thu(rs)?|Fri|` +
 		`Sat(ur)?|Sun)(day)?))$`)
-	// ofRuntime matches what the runtime adds to a message: the remarks on a panic, and a dump of goroutines.
-	ofRuntime = regexp.MustCompile(`\[recovered[^]]*\]|(?s:goroutine \d+ \[.*)`)
+	// runtimeText matches what the runtime adds to a message: the remarks on a panic, and a dump of goroutines.
+	runtimeText = regexp.MustCompile(`\[recovered[^]]*\]|(?s:goroutine \d+ \[.*)`)
 	// diffContext matches an unchanged line of a diff of values. Which of these lines are shown depends on the values.
 	diffContext = regexp.MustCompile(`^(\(|\.\.\. |@@)|[,{[(]$`)
 )
@@ -32,7 +32,7 @@ var (
 // line. The result is the sorted set of phrases, so it does not depend on the order of a list, or on how often the list
 // repeats an element.
 func (v *Vocabulary) Phrases(text string) string {
-	text = ofRuntime.ReplaceAllString(text[:min(len(text), maxMessage)], "")
+	text = runtimeText.ReplaceAllString(text[:min(len(text), maxMessage)], "")
 	phrases, isWord, depth := map[string]bool{}, map[string]bool{}, 0
 	for _, line := range withoutUnchanged(strings.Split(text, "\n")) {
 		sign, words := signOf(line), []string(nil)
@@ -58,7 +58,7 @@ func (v *Vocabulary) Phrases(text string) string {
 					endPhrase()
 				}
 			case isQuoted && depth == 0 && sign == "": // a quoted value, which the function Words omits, too
-			case isWord[word] || wordForm.MatchString(word) && !constant.MatchString(word) && v.has(word):
+			case isWord[word] || wordForm.MatchString(word) && !wordValue.MatchString(word) && v.has(word):
 				isWord[word], words = true, append(words, word)
 			}
 		}

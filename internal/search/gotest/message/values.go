@@ -15,9 +15,9 @@ import (
 type Values map[string]string
 
 var (
-	// ofMachine matches what differs between machines, checkouts or versions of the code, even if it is the same in all
-	// runs of a search: lines of source, pointers, ports, dates and times of day.
-	ofMachine = regexp.MustCompile(`\S+\.go:\d+|\b0x[0-9a-f]{6,}|` +
+	// machineSpecific matches what differs between machines, checkouts or versions of the code, even if it is the same
+	// in all runs of a search: lines of source, pointers, ports, dates and times of day.
+	machineSpecific = regexp.MustCompile(`\S+\.go:\d+|\b0x[0-9a-f]{6,}|` +
 		`(\d+(\.\d+){3}|localhost|\[[0-9a-f]*:[0-9a-f]*:\w*\]):\d+|` +
 		`\d{4}[-/]\d\d[-/]\d\d|T?\d\d:\d\d:\d\d[.\d]*Z?( ?[-+]\d\d:?\d\d)?|m=[-+][.\d]+`)
 	// keyword matches the values that are written as words.
@@ -25,13 +25,13 @@ var (
 )
 
 // Values returns the values that Phrases leaves out: numbers, names with digits, booleans, nil, and quoted words that
-// occur in the test binary. Paths do not count as values, and neither does what ofMachine matches.
+// occur in the test binary. Paths do not count as values, and neither does what machineSpecific matches.
 func (v *Vocabulary) Values(text string) Values {
-	text = ofRuntime.ReplaceAllString(text[:min(len(text), maxMessage)], "")
+	text = runtimeText.ReplaceAllString(text[:min(len(text), maxMessage)], "")
 	slots := map[string][]string{}
 	for _, line := range withoutUnchanged(strings.Split(text, "\n")) {
 		sign := signOf(line)
-		line = escape.ReplaceAllString(ofMachine.ReplaceAllString(line, " "), `"`)
+		line = escape.ReplaceAllString(machineSpecific.ReplaceAllString(line, " "), `"`)
 		v.addValues(slots, sign, line)
 	}
 	values := Values{}
@@ -50,7 +50,7 @@ func (v *Vocabulary) addValues(slots map[string][]string, sign, line string) {
 	for _, at := range token.FindAllStringIndex(line, -1) {
 		text := strings.TrimRight(line[at[0]:at[1]], ".")
 		isQuoted := strings.HasSuffix(line[:at[0]], `"`) && strings.HasPrefix(line[at[1]:], `"`)
-		isWord := wordForm.MatchString(text) && !constant.MatchString(text) && !(isQuoted && depth == 0 && sign == "")
+		isWord := wordForm.MatchString(text) && !wordValue.MatchString(text) && !(isQuoted && depth == 0 && sign == "")
 		hasDigit := strings.ContainsAny(text, "0123456789")
 		if depth == 0 {
 			slot = fmt.Sprint(word, " ", count)

@@ -37,7 +37,7 @@ func TestALongStatementKeepsTheNamedColumn(t *testing.T) {
 }
 
 func TestReportPrefersTheUpdateThatWroteTheWrongValue(t *testing.T) {
-	r := pooledRun("1 SELECT * FROM carts", "2 SELECT * FROM items", "1 UPDATE items SET stock = 0",
+	r := runOfStatements("1 SELECT * FROM carts", "2 SELECT * FROM items", "1 UPDATE items SET stock = 0",
 		"2 UPDATE items SET price = 2, stock = 7", "2 DELETE FROM carts")
 	shown := narrator{}.statements(r, &explore.Failure{At: time.Second, Message: "table items: stock is 7"})
 	require.EqualValues(t, "lost update", shown.Anomaly)

@@ -121,7 +121,7 @@ func lasted(r overlay.Result, d overlay.Taken) time.Duration {
 // delayedAfter reports whether the point follows its operation, including a go statement.
 func (t storyteller) delayedAfter(point overlay.Taken) bool {
 	operation, at := t.Package.Site(point.Stack)
-	starts := operation == "" && !t.Package.Standard(at.File) && t.source.StartsGoroutine(at.File, at.Line)
+	starts := operation == "" && !t.Package.IsStandardFile(at.File) && t.source.StartsGoroutine(at.File, at.Line)
 	return DelayedAfter(point, operation) || starts
 }
 

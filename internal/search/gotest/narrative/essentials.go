@@ -48,8 +48,8 @@ func Essentials(steps []Step, test string) (short []Step) {
 		if !s.Essential {
 			continue
 		}
-		s.Notes = s.happens
-		if !s.obvious && functions[s.Goroutine] != s.Function {
+		s.Notes = s.eventNotes
+		if !s.functionIsObvious && functions[s.Goroutine] != s.Function {
 			s.Notes = slices.Concat([]string{"in " + s.Function}, s.Notes)
 		}
 		functions[s.Goroutine] = s.Function

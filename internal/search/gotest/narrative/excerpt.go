@@ -98,7 +98,7 @@ func (c selectCase) chosenBy(e event) bool {
 		return c.line == e.Line
 	}
 	// Otherwise the case was chosen if the goroutine's next operation is in its body.
-	return slices.ContainsFunc(e.following, func(f overlay.Frame) bool {
+	return slices.ContainsFunc(e.nextStack, func(f overlay.Frame) bool {
 		return f.Function == e.Function && c.line < f.Line && f.Line <= c.last
 	})
 }

@@ -36,7 +36,7 @@ const cgoStubs = "_cgo_gotypes.go"
 func (t narrator) machineFaults(r overlay.Result, source gotest.Source) []MachineFault {
 	place := func(stack []overlay.Frame) gotest.Place {
 		at := slices.IndexFunc(stack, func(f overlay.Frame) bool {
-			return !t.Package.Standard(f.File) && f.File != cgoStubs
+			return !t.Package.IsStandardFile(f.File) && f.File != cgoStubs
 		})
 		if at < 0 {
 			return gotest.Place{}

@@ -77,7 +77,7 @@ func Of(p gotest.Package, test string, r overlay.Result, v verdict.Verdict) Narr
 	a.Log = logOf(r.Trace)
 	// A failure of cluster.Store already has the relevant output in its message.
 	if f := v.Failure; f != nil && a.Store == nil {
-		f = inTrace(r, v)
+		f = failureInTrace(r, v)
 		a.LastLines = a.Log.withoutStartup(r.Guests).tail(f.At, a.EndedNode)
 		a.Anomaly = anomalyOf(r.Trace, r.Records.Involved())
 		a.Statements = t.statements(r, f)
@@ -100,7 +100,7 @@ func (t narrator) narrate(r overlay.Result, f *explore.Failure) Narrative {
 		s := newSelection(failing, end)
 		// Go backwards through the last operations of the failing goroutine.
 		for _, i := range s.around(goroutine, end-1, -1, maxNear) {
-			if other := s.influence(i); other >= 0 {
+			if other := s.influencingEvent(i); other >= 0 {
 				a.Suspects = append(a.Suspects, s.pointOf(other))
 				a.Rivals = append(a.Rivals, Rival{s.pointOf(i), t.passOf(r, s.pointOf(i))})
 			}

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// sample returns a narrator, which describes runs, for the test TestX of an example package.
-func sample() narrator {
+// newNarrator returns a narrator, which describes runs, for the test TestX of an example package.
+func newNarrator() narrator {
 	return narrator{gotest.Package{
 		Path: "example.com/m/queue", Folder: "/m/queue", Module: "/m", Library: "/go/src",
 	}, "TestX"}
@@ -24,9 +24,9 @@ func TestGoroutinesAreDelayedAfterTheyHaveSent(t *testing.T) {
 		{Function: "net.(*UDPConn).WriteTo", File: "/go/src/net/udpsock.go", Line: 1},
 		{Function: "example.com/m/queue.send", File: "/m/queue/queue.go", Line: 4},
 	}}
-	require.Equal(t, "after", sample().narrate(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
+	require.Equal(t, "after", newNarrator().narrate(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
 	sent.Stack = sent.Stack[1:]
-	require.Equal(t, "before", sample().narrate(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
+	require.Equal(t, "before", newNarrator().narrate(overlay.Result{Delays: []overlay.Taken{sent}}, nil).Delays[0].When)
 }
 
 func TestADelayInTheUnlockOfCancelCountsAsAfterTheCancellation(t *testing.T) {
@@ -47,7 +47,7 @@ func TestGoroutinesAreNamedAfterTheirCode(t *testing.T) {
 		}
 		return taken
 	}
-	require.Equal(t, map[uint32]string{1: "TestX", 2: "TestX.func1", 3: "TestX#2"}, sample().goroutines(overlay.Result{
+	require.Equal(t, map[uint32]string{1: "TestX", 2: "TestX.func1", 3: "TestX#2"}, newNarrator().goroutines(overlay.Result{
 		Events: []overlay.Taken{
 			ofTest(1, true, "example.com/m/queue.helper"),
 			ofTest(2, false, "example.com/m/queue.helper", "example.com/m/queue.TestX.func1"),

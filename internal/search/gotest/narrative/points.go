@@ -69,7 +69,7 @@ func (t narrator) namesOf(points []overlay.Taken) map[uint32]string {
 			continue
 		}
 		for _, frame := range slices.Backward(point.Stack) {
-			if !t.Package.Standard(frame.File) {
+			if !t.Package.IsStandardFile(frame.File) {
 				called[point.Goroutine] = gotest.ShortFunction(frame.Function)
 				break
 			}

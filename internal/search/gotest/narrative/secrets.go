@@ -22,6 +22,6 @@ func LearnSecrets(r overlay.Result) {
 	}
 }
 
-func (s *Statement) hide(secrets *redact.Secrets) {
+func (s *Statement) hideSecrets(secrets *redact.Secrets) {
 	s.Text, s.Result = secrets.Hide(s.Text), secrets.Hide(s.Result)
 }

@@ -133,15 +133,15 @@ func (s *selection) addEnding(goroutine uint32, n int) {
 	for k, i := range s.around(goroutine, s.end-1, -1, n) {
 		s.add(maxSteps, i)
 		if k < 2 {
-			s.add(maxSteps, s.influence(i))
-			s.promote([]rank{supporting, remote}[k], i, s.influence(i))
+			s.add(maxSteps, s.influencingEvent(i))
+			s.promote([]rank{supporting, remote}[k], i, s.influencingEvent(i))
 		}
 	}
 }
 
-// influence returns the index of the event of another goroutine that has affected the event at: the event that woke it,
-// or else the last conflicting use of its object. It returns -1 if there is none.
-func (s *selection) influence(at int) int {
+// influencingEvent returns the index of the event of another goroutine that has affected the event at: the event that
+// woke it, or else the last conflicting use of its object. It returns -1 if there is none.
+func (s *selection) influencingEvent(at int) int {
 	e := s.events[at]
 	if e.phase == resumed {
 		return e.cause
@@ -170,8 +170,8 @@ func (s *selection) addWaits(passing *timeline, before int) {
 		}
 		seen[e.line()] = true
 		waits++
-		s.add(maxSteps, i, s.influence(i))
-		s.promote(remote, s.influence(i))
+		s.add(maxSteps, i, s.influencingEvent(i))
+		s.promote(remote, s.influencingEvent(i))
 		s.promote(supporting, i)
 		if waits <= maxClosestWaits {
 			s.promote(closest, i)
@@ -179,9 +179,9 @@ func (s *selection) addWaits(passing *timeline, before int) {
 	}
 }
 
-// addNew chooses the first events from the index from on that are at lines of the module which the passing run never
-// reaches.
-func (s *selection) addNew(from int, passing *timeline) {
+// addNewlyReached chooses the first events from the index from on that are at lines of the module which the passing run
+// never reaches.
+func (s *selection) addNewlyReached(from int, passing *timeline) {
 	seen := map[line]bool{}
 	for _, e := range passing.events {
 		seen[e.line()] = true
@@ -189,9 +189,9 @@ func (s *selection) addNew(from int, passing *timeline) {
 	s.addUnseen(min(maxSteps, len(s.chosen)+maxNew), seen, from, 1)
 }
 
-// fill adds lines of the module until fewSteps events are chosen, going from the index from in the direction step. They
-// may reveal a race on plain memory, whose accesses are not logged.
-func (s *selection) fill(from, step int) {
+// padWithLines adds lines of the module until fewSteps events are chosen, going from the index from in the direction
+// step. They may reveal a race on plain memory, whose accesses are not logged.
+func (s *selection) padWithLines(from, step int) {
 	seen := map[line]bool{}
 	for i := range s.chosen {
 		// Going forward, the delayed goroutine's lines do not count as seen: another goroutine may race at the same

@@ -25,7 +25,7 @@ func (o Origin) inModule() bool { return o == Product || o == Test }
 func OriginOf(p gotest.Package, file string) Origin {
 	below, inModule := strings.CutPrefix(filepath.ToSlash(file), filepath.ToSlash(p.Module)+"/")
 	switch {
-	case file == "", p.Standard(file):
+	case file == "", p.IsStandardFile(file):
 		return ""
 	case gotest.IsTestFile(file):
 		return Test

@@ -26,7 +26,7 @@ type Statements struct {
 	// OfRequests has all statements if the run has concurrent requests, ordered by time.
 	OfRequests []Statement `json:"-"`
 
-	narrow bool // Results are not aligned in a column, so that one long statement does not widen all rows.
+	unaligned bool // Results are not aligned in a column, so that one long statement does not widen all rows.
 }
 
 // Statement is an SQL statement or a Redis command.
@@ -78,10 +78,10 @@ func (t narrator) statements(r overlay.Result, f *explore.Failure) *Statements {
 	result.Shown = result.Shown[max(0, len(result.Shown)-2*maxStatements):] // A single transaction may be long.
 	for i := range result.Shown {
 		result.Shown[i].message = f.Message
-		result.Shown[i].hide(r.Secrets)
+		result.Shown[i].hideSecrets(r.Secrets)
 	}
 	for i := range result.OfRequests {
-		result.OfRequests[i].hide(r.Secrets)
+		result.OfRequests[i].hideSecrets(r.Secrets)
 	}
 	return result
 }
@@ -210,7 +210,7 @@ func senderOf(p gotest.Package, s overlay.Segment) (gotest.Place, bool) {
 	for _, f := range s.Stack {
 		for _, module := range []string{p.Module, s.Module} {
 			rest, below := gotest.Below(module, f.File)
-			if !below || strings.HasPrefix(rest, "vendor/") || p.Standard(f.File) {
+			if !below || strings.HasPrefix(rest, "vendor/") || p.IsStandardFile(f.File) {
 				continue
 			}
 			if module != p.Module {
@@ -286,7 +286,7 @@ func (t narrator) statementEvents(r overlay.Result, f *explore.Failure) (events 
 	for _, g := range r.Guests {
 		for _, tx := range transactionsOf(g, d) {
 			for _, s := range statementsOf(tx, tx.Client, senders) {
-				s.hide(r.Secrets)
+				s.hideSecrets(r.Secrets)
 				shown := slices.IndexFunc(report.Shown, func(o Statement) bool {
 					return o.At == s.At && o.Server == s.Server && o.Text == s.Text
 				})
@@ -354,7 +354,7 @@ func (all *Statements) Print(b *strings.Builder) {
 		}
 		text, _ := s.shortened()
 		separator := "\v"
-		if all.narrow {
+		if all.unaligned {
 			separator = "  "
 		}
 		fmt.Fprintf(table, "%.4fs\v%s → %s\v%s\v%s\n", s.At.Seconds(), s.Client, s.Server, place,

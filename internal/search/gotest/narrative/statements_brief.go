@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// IsSilent reports whether the database statements of a run show no cause of its failure. It is true for nil.
-func (all *Statements) IsSilent() bool {
+// ShowNoCause reports whether the database statements of a run show no cause of its failure. It is true for nil.
+func (all *Statements) ShowNoCause() bool {
 	return all == nil || all.Anomaly == "" && len(all.OfRequests) == 0
 }
 
@@ -46,7 +46,7 @@ func (all *Statements) Essential(n int) *Statements {
 		order[i], ranks[i] = i, rankOf(s)
 	}
 	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(ranks[a], ranks[b]), b-a) })
-	essential := Statements{Anomaly: all.Anomaly, Total: all.Total, narrow: true}
+	essential := Statements{Anomaly: all.Anomaly, Total: all.Total, unaligned: true}
 	for _, i := range slices.Sorted(slices.Values(order[:min(n, len(order))])) {
 		essential.Shown = append(essential.Shown, all.Shown[i])
 	}

@@ -86,10 +86,10 @@ func wire(kind, body string) string {
 	return string(binary.BigEndian.AppendUint32([]byte(kind), uint32(4+len(body)))) + body
 }
 
-// pooledRun returns a run that is described by lines such as "1 UPDATE ...". Each line has the number of a goroutine of
-// app, and a statement that affects one row. The statements alternate between two connections. The first messages of
-// each connection are muted, so reports do not show them.
-func pooledRun(lines ...string) overlay.Result {
+// runOfStatements returns a run that is described by lines such as "1 UPDATE ...". Each line has the number of a
+// goroutine of app, and a statement that affects one row. The statements alternate between two connections. The first
+// messages of each connection are muted, so reports do not show them.
+func runOfStatements(lines ...string) overlay.Result {
 	g, r := overlay.Guest{Node: "db", Protocol: "postgres"}, overlay.Result{}
 	exchange := func(s overlay.Segment, request, reply string) {
 		s.Client, s.At, s.Data = "app", time.Duration(len(g.Traffic)+2)*time.Millisecond/2, []byte(request)
@@ -113,7 +113,7 @@ func pooledRun(lines ...string) overlay.Result {
 }
 
 func TestReportShowsBothRacingClientsOfTheTableThatTheFailureNames(t *testing.T) {
-	r := pooledRun("1 SELECT * FROM users", "2 SELECT * FROM users", "1 UPDATE users SET seen = 1",
+	r := runOfStatements("1 SELECT * FROM users", "2 SELECT * FROM users", "1 UPDATE users SET seen = 1",
 		"2 UPDATE users SET seen = 2", "1 SELECT v FROM stock", "2 SELECT v FROM stock", "2 UPDATE stock SET v = 1",
 		"1 UPDATE stock SET v = 1")
 	failure := &explore.Failure{At: time.Second, Message: "table stock differs"}

@@ -29,9 +29,9 @@ type Step struct {
 	// Essential reports that the short form of a report shows the step.
 	Essential bool `json:"essential,omitempty"`
 
-	rank    rank     // how much the step helps to explain the failure
-	happens []string // the notes that do not say where the step is
-	obvious bool     // see isObvious
+	rank              rank     // how much the step helps to explain the failure
+	eventNotes        []string // the notes that do not say where the step is
+	functionIsObvious bool     // see isObvious
 }
 
 // Mark is the role of a step in a failure.
@@ -47,7 +47,7 @@ const (
 
 // note adds something that happens in the step.
 func (s *Step) note(text string, mark Mark) {
-	s.Notes, s.happens, s.Mark = append(s.Notes, text), append(s.happens, text), cmp.Or(mark, s.Mark)
+	s.Notes, s.eventNotes, s.Mark = append(s.Notes, text), append(s.eventNotes, text), cmp.Or(mark, s.Mark)
 }
 
 const (
@@ -98,17 +98,17 @@ func (t storyteller) failingSteps(l, passing *timeline, races []race, f *explore
 		s.addWaits(passing, stuckBefore)
 	}
 	if passing != nil {
-		s.addNew(first, passing)
+		s.addNewlyReached(first, passing)
 	}
 	for _, r := range races {
 		s.addCauses(r)
 		s.addContext(r, viewOf(r))
 	}
 	if len(races) > 0 && len(races[0].rivals) == 0 {
-		s.fill(first, 1)
+		s.padWithLines(first, 1)
 	}
 	if goroutine == 0 && symptom != verdict.Deadlock && symptom != verdict.Leak {
-		s.fill(end-1, -1)
+		s.padWithLines(end-1, -1)
 	}
 	return markEssential(t.withFailure(t.steps(s, stuckBefore), goroutine, f))
 }
@@ -136,7 +136,7 @@ func (t storyteller) withFailure(steps []Step, goroutine uint32, f *explore.Fail
 		return steps
 	}
 	last := Step{Goroutine: t.names[goroutine], Place: place, Function: functionName(f.Function)}
-	last.obvious = t.isObvious(last.Function, last.Goroutine)
+	last.functionIsObvious = t.isObvious(last.Function, last.Goroutine)
 	if n := len(steps) - 1; n >= 0 && steps[n].Goroutine == last.Goroutine && steps[n].Place == last.Place &&
 		steps[n].Mark != Delayed {
 		steps, last = steps[:n], steps[n]
@@ -155,7 +155,7 @@ func (t storyteller) passingSteps(l *timeline, races []race) []Step {
 				s.addRace(r, v)
 				s.add(maxSteps, s.around(r.goroutine, v.at, 1, maxAfter-1)...)
 				if v == r.with && len(r.rivals) == 0 {
-					s.fill(v.at, 1)
+					s.padWithLines(v.at, 1)
 				}
 			}
 		}
@@ -203,7 +203,7 @@ func (t storyteller) placeOf(f *explore.Failure) gotest.Place {
 	file, number, _ := findings.Position(f)
 	place := gotest.Place{File: file}
 	place.Line, _ = strconv.Atoi(number) // 0 without a position
-	if t.Package.Standard(file) {
+	if t.Package.IsStandardFile(file) {
 		return t.Package.Place(t.source, "", overlay.Frame{File: file, Line: place.Line})
 	}
 	for _, folder := range []string{t.Package.Module, t.Package.ModuleCache, ""} {
@@ -235,7 +235,7 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 			steps = steps[:n]
 		}
 		if caller := t.Package.Place(t.source, "", e.inTest); s.causes[i] && e.origin != Test && caller != step.Place {
-			cause := Step{Goroutine: step.Goroutine, Place: caller, Origin: Test, rank: supporting, obvious: true}
+			cause := Step{Goroutine: step.Goroutine, Place: caller, Origin: Test, rank: supporting, functionIsObvious: true}
 			cause.Function = functionName(e.inTest.Function)
 			cause.note("in the test", "")
 			cause.note("leads to the next line", "")
@@ -260,8 +260,8 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 		Goroutine: t.names[e.goroutine], Place: place, Function: functionAt(point.Stack, frame), Origin: e.origin,
 		FileOperation: fileText(e.file), rank: s.rankOf(at),
 	}
-	step.obvious = t.isObvious(step.Function, step.Goroutine)
-	if !step.obvious {
+	step.functionIsObvious = t.isObvious(step.Function, step.Goroutine)
+	if !step.functionIsObvious {
 		note := "in " + step.Function
 		if shown.caller.File != "" { // Name the caller, too: the function may be just a custom lock.
 			note += fmt.Sprintf(", from %s:%d", filepath.Base(e.caller.File), e.caller.Line)
@@ -272,7 +272,7 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	case e.phase == resumed:
 		step.note(t.wokenBy(e), "")
 	case e.file != nil:
-		step.Notes, step.happens = append(step.Notes, step.FileOperation), append(step.happens, shortFileText(e.file))
+		step.Notes, step.eventNotes = append(step.Notes, step.FileOperation), append(step.eventNotes, shortFileText(e.file))
 	case e.indirect: // the operation is inside a dependency
 		step.Notes = append(step.Notes, libraryOperation(e))
 	}

@@ -19,8 +19,8 @@ type script struct {
 	points map[uint32]uint32 // by goroutine: the number of points that it has passed
 }
 
-// lock adds an operation that locks an object. lines is its stack, the innermost frame first.
-func (s *script) lock(action shm.Action, goroutine uint32, object uint64, lines ...overlay.Frame) {
+// addLockOp adds an operation that locks an object. lines is its stack, the innermost frame first.
+func (s *script) addLockOp(action shm.Action, goroutine uint32, object uint64, lines ...overlay.Frame) {
 	if s.points == nil {
 		s.points, s.Stacks = map[uint32]uint32{}, map[uint32]overlay.Taken{}
 	}
@@ -39,8 +39,8 @@ func (s *script) lock(action shm.Action, goroutine uint32, object uint64, lines 
 	}
 }
 
-// own returns a frame in the product code of the module under test.
-func own(function string, line int) overlay.Frame {
+// productFrame returns a frame in the product code of the module under test.
+func productFrame(function string, line int) overlay.Frame {
 	return overlay.Frame{Function: "example.com/m/queue." + function, File: "/m/queue/q.go", Line: line}
 }
 
@@ -59,18 +59,18 @@ func TestOvertakingOperationIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) 
 		return overlay.Frame{Function: "example.com/lib." + function, File: "/cache/lib@v1/lib.go", Line: line}
 	}
 	var failing, passing script
-	failing.lock(shm.IsDelayed, reader, 1, own("read", 10))
+	failing.addLockOp(shm.IsDelayed, reader, 1, productFrame("read", 10))
 	for i := range 20000 {
-		failing.lock(shm.Performs, poller, 7, library("poll", 100+i%3))
+		failing.addLockOp(shm.Performs, poller, 7, library("poll", 100+i%3))
 		if i == 10000 {
-			failing.lock(shm.Performs, closer, 2, library("Close", 5), own("stop", 30))
+			failing.addLockOp(shm.Performs, closer, 2, library("Close", 5), productFrame("stop", 30))
 		}
 	}
-	passing.lock(shm.Performs, reader, 1, own("read", 10))
-	passing.lock(shm.Performs, reader, 2, library("Get", 6), own("read", 11))
-	passing.lock(shm.Performs, closer, 2, library("Close", 5), own("stop", 30))
+	passing.addLockOp(shm.Performs, reader, 1, productFrame("read", 10))
+	passing.addLockOp(shm.Performs, reader, 2, library("Get", 6), productFrame("read", 11))
+	passing.addLockOp(shm.Performs, closer, 2, library("Close", 5), productFrame("stop", 30))
 
-	a := sample().narrate(failing.Result, nil)
+	a := newNarrator().narrate(failing.Result, nil)
 	a.Compare(passing.Result)
 	require.Equal(t, []string{"read 10 DELAYED before it", "stop 30 sync.(*Mutex).Lock below lib.Close; OVERTAKES"},
 		listed(a.Steps))
@@ -84,13 +84,13 @@ func TestOriginOfFiles(t *testing.T) {
 		"/m/queue/q.go": Product, "/m/queue/q_test.go": Test, "/m/vendor/a/a.go": Dependency, "/m2/a.go": Dependency,
 		"/go/src/sync/mutex.go": "", "": "",
 	} {
-		require.Equal(t, want, OriginOf(sample().Package, file), file)
+		require.Equal(t, want, OriginOf(newNarrator().Package, file), file)
 	}
 }
 
 // channel adds a built-in channel operation.
 func (s *script) channel(goroutine uint32, object uint64, lines ...overlay.Frame) {
-	s.lock(shm.Performs, goroutine, object, lines...)
+	s.addLockOp(shm.Performs, goroutine, object, lines...)
 	s.Stacks[uint32(lines[len(lines)-1].Line)] = overlay.Taken{Stack: lines}
 }
 
@@ -101,8 +101,8 @@ func TestASelectWithOneCaseShowsTheBranchThatItTook(t *testing.T) {
 	for next, want := range map[int]string{5: "case <-c:", 7: "default:", 9: "select { <-c | default }"} {
 		var s script
 		s.channel(1, 1, overlay.Frame{Function: "p.poll", File: file, Line: 4})
-		s.lock(shm.Performs, 1, 2, overlay.Frame{Function: "p.poll", File: file, Line: next})
-		story := sample().storyteller(s.Result)
+		s.addLockOp(shm.Performs, 1, 2, overlay.Frame{Function: "p.poll", File: file, Line: next})
+		story := newNarrator().storyteller(s.Result)
 		place, _ := story.placeOfEvent(story.timeline(s.Result).events[0])
 		require.Equal(t, want, place.Text)
 	}
@@ -114,15 +114,15 @@ func TestTestCodeThatLeadsToAnOvertakingOperationIsShown(t *testing.T) {
 		return overlay.Frame{Function: "example.com/m/queue.handle", File: "/m/queue/q_test.go", Line: line}
 	}
 	var s script
-	s.lock(shm.Blocks, closer, 9, own("stop", 29))
-	s.lock(shm.IsDelayed, reader, 1, own("read", 10))
-	s.channel(handler, 2, own("send", 40), inTest(7), own("serve", 50))
-	s.channel(bystander, 3, own("send", 40), inTest(8), own("serve", 51))
-	s.channel(relay, 2, own("relay", 60))
+	s.addLockOp(shm.Blocks, closer, 9, productFrame("stop", 29))
+	s.addLockOp(shm.IsDelayed, reader, 1, productFrame("read", 10))
+	s.channel(handler, 2, productFrame("send", 40), inTest(7), productFrame("serve", 50))
+	s.channel(bystander, 3, productFrame("send", 40), inTest(8), productFrame("serve", 51))
+	s.channel(relay, 2, productFrame("relay", 60))
 	s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: closer, Waker: relay},
 		shm.Operation{Action: shm.Runs, Goroutine: closer})
-	s.lock(shm.Performs, closer, 1, own("stop", 30))
-	steps := strings.Join(listed(sample().narrate(s.Result, nil).Steps), "\n")
+	s.addLockOp(shm.Performs, closer, 1, productFrame("stop", 30))
+	steps := strings.Join(listed(newNarrator().narrate(s.Result, nil).Steps), "\n")
 	require.Regexp(t, ` 7 in the test; leads to the next line\n\S+ 40 (?s:.*)30 OVERTAKES`, steps)
 	require.NotContains(t, steps, " 8 ")
 }

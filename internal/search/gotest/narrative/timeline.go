@@ -23,8 +23,8 @@ type event struct {
 	panicking    bool  // The event is in a deferred call during a panic.
 	selected     bool  // The event is a select statement that has ended.
 	chosen       int32 // the case that the select has taken; see shm.Operation.Case
-	// following is the stack of the goroutine's next operation, even if that operation belongs to no event.
-	following []overlay.Frame
+	// nextStack is the stack of the goroutine's next operation, even if that operation belongs to no event.
+	nextStack []overlay.Frame
 	// For the phase resumed, waker is the goroutine that has ended the wait, or 0 for a timer. cause is the index of
 	// the waker's event, or -1.
 	waker uint32
@@ -159,8 +159,8 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 		l.failedAt, l.failed = len(l.events), o.Goroutine
 	}
 	e := l.latest(o.Goroutine)
-	if e != nil && e.following == nil {
-		e.following = l.stacks[o.Stack].Stack
+	if e != nil && e.nextStack == nil {
+		e.nextStack = l.stacks[o.Stack].Stack
 	}
 	// Leave out an operation that has neither a line outside the standard library (origin) nor a file, and an operation
 	// that only guards the test's log or a sync.Pool (incidental).
@@ -178,7 +178,7 @@ func (l *timeline) operate(o shm.Operation, s *site) {
 		e.phase = delayed
 	}
 	e.point, e.blocks, e.closed = o.Point, o.Action == shm.Blocks, o.Closed && s.called == ""
-	e.following = nil
+	e.nextStack = nil
 	e.addUses(o, l.sent)
 }
 

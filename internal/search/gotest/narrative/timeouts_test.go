@@ -15,7 +15,7 @@ func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
 	// The first three constants are goroutines, and the other two are cases of a select statement.
 	const test, writer, flusher, tick, timeout = 1, 2, 3, -1, -2
 	fire := func(s *script, goroutine uint32, chosen int32) {
-		s.lock(shm.Blocks, goroutine, 0, own("loop", 20))
+		s.addLockOp(shm.Blocks, goroutine, 0, productFrame("loop", 20))
 		s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: goroutine, At: 5},
 			shm.Operation{Action: shm.Selects, Goroutine: goroutine, Case: chosen})
 	}
@@ -34,27 +34,27 @@ func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
 	} {
 		var failing, passing script
 		fire(&passing, c.woken, tick)
-		failing.lock(shm.IsDelayed, writer, 1, own("add", 10))
+		failing.addLockOp(shm.IsDelayed, writer, 1, productFrame("add", 10))
 		fire(&failing, c.woken, c.chosen)
 		failing.Delays[0].Kind, passing.Virtual = c.delay, c.took
-		require.Equal(t, c.want, sample().onlyUsualTimers(failing.Result, passing.Result, test), name)
+		require.Equal(t, c.want, newNarrator().onlyUsualTimers(failing.Result, passing.Result, test), name)
 	}
 }
 
 func TestATimerOfTheTestIsNamedOnlyIfTheCheckFailsDuringTheDelay(t *testing.T) {
 	const test, writer = 1, 2
-	sleep := own("TestX", 7)
+	sleep := productFrame("TestX", 7)
 	sleep.File = strings.TrimSuffix(sleep.File, ".go") + "_test.go"
 	for _, continues := range []bool{false, true} { // whether the delayed writer continues before the failure
 		var s script
-		s.lock(shm.Blocks, test, 0, sleep)
-		s.lock(shm.IsDelayed, writer, 1, own("add", 10))
+		s.addLockOp(shm.Blocks, test, 0, sleep)
+		s.addLockOp(shm.IsDelayed, writer, 1, productFrame("add", 10))
 		s.Operations = append(s.Operations, shm.Operation{Action: shm.IsWoken, Goroutine: test})
 		if continues {
-			s.lock(shm.Performs, writer, 1, own("add", 10))
+			s.addLockOp(shm.Performs, writer, 1, productFrame("add", 10))
 		}
-		s.lock(shm.Performs, test, 2, overlay.Frame{Function: "testing.(*common).Fail"}, own("check", 8))
-		at, ok := sample().ownTimer(s.Result, test)
+		s.addLockOp(shm.Performs, test, 2, overlay.Frame{Function: "testing.(*common).Fail"}, productFrame("check", 8))
+		at, ok := newNarrator().ownTimer(s.Result, test)
 		require.Equal(t, !continues, ok)
 		require.Equal(t, 7, at.number)
 	}

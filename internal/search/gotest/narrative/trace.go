@@ -22,7 +22,7 @@ func Trace(o *explore.Outcome, p gotest.Package, test string, r overlay.Result, 
 	t := narrator{p, test}
 	names := t.goroutines(r)
 	if r.Nodes > 0 {
-		o.Failure = inTrace(r, v)
+		o.Failure = failureInTrace(r, v)
 		t.traceCluster(o, r, names)
 		return
 	}
@@ -35,8 +35,9 @@ func Trace(o *explore.Outcome, p gotest.Package, test string, r overlay.Result, 
 	o.Trace = t.events(r.Events, names)
 }
 
-// inTrace returns the failure of a run with nodes, if it has one, with the node and the time that its trace shows.
-func inTrace(r overlay.Result, v verdict.Verdict) *explore.Failure {
+// failureInTrace returns the failure of a run with nodes, if it has one, with the node and the time that its trace
+// shows.
+func failureInTrace(r overlay.Result, v verdict.Verdict) *explore.Failure {
 	if v.Failure == nil {
 		return nil
 	}

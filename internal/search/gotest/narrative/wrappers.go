@@ -54,7 +54,7 @@ type thinLines map[string]map[int]bool
 // isThin reports whether a frame is in a thin wrapper.
 func (t storyteller) isThin(f overlay.Frame) bool {
 	if t.thin[f.File] == nil {
-		t.thin[f.File] = thinLinesOf(t.Package.Compiled(f.File))
+		t.thin[f.File] = thinLinesOf(t.Package.CompiledFile(f.File))
 	}
 	return t.thin[f.File][f.Line]
 }

@@ -34,7 +34,7 @@ default:
 
 // inSource returns a narrator for wrapperSource, and a function that returns a frame in it.
 func inSource(t *testing.T) (narrator, func(function string, line int) overlay.Frame) {
-	n := sample()
+	n := newNarrator()
 	n.Package.Module = t.TempDir()
 	file := filepath.Join(n.Package.Module, "q.go")
 	require.NoError(t, os.WriteFile(file, []byte(wrapperSource), 0o600))
@@ -57,7 +57,7 @@ func TestADelayInAThinWrapperOrALoggerIsShownAtItsCaller(t *testing.T) {
 	} {
 		// A script builds the result of a run. lock adds an operation: an action, a goroutine, a lock and a stack.
 		var s script
-		s.lock(shm.IsDelayed, 1, 1, append(c.stack, at("(*Q).Put", 8))...)
+		s.addLockOp(shm.IsDelayed, 1, 1, append(c.stack, at("(*Q).Put", 8))...)
 		a := n.narrate(s.Result, nil)
 		require.Equal(t, c.shown, a.Steps[0].Function, c.stack)
 		require.Equal(t, c.stack[0].Line, a.Delays[0].Line, "the delay keeps its own line")
@@ -68,10 +68,10 @@ func TestADelayInAThinWrapperOrALoggerIsShownAtItsCaller(t *testing.T) {
 func TestASelectCaseThatIsEvaluatedButNotChosenIsNotReported(t *testing.T) {
 	n, at := inSource(t)
 	var s script
-	s.lock(shm.IsDelayed, 2, 1, at("(*Q).move", 4))
-	s.lock(shm.Performs, 1, 2, at("wait", 12))
-	s.lock(shm.Performs, 1, 3, at("wait", 15))
-	s.lock(shm.IsDelayed, 1, 2, at("wait", 12))
+	s.addLockOp(shm.IsDelayed, 2, 1, at("(*Q).move", 4))
+	s.addLockOp(shm.Performs, 1, 2, at("wait", 12))
+	s.addLockOp(shm.Performs, 1, 3, at("wait", 15))
+	s.addLockOp(shm.IsDelayed, 1, 2, at("wait", 12))
 	var texts []string
 	for _, step := range n.narrate(s.Result, nil).Steps[1:] {
 		texts = append(texts, strings.Join(append([]string{step.Text}, step.Notes...), "; "))
@@ -85,13 +85,13 @@ func TestASelectCaseThatIsEvaluatedButNotChosenIsNotReported(t *testing.T) {
 // The essential steps are the steps that the short form of a report shows.
 func TestOnlyTheStepsOfTheRaceAreEssential(t *testing.T) {
 	var s script
-	s.lock(shm.Performs, 1, 1, own("check", 9))
-	s.lock(shm.IsDelayed, 1, 1, own("check", 10))
+	s.addLockOp(shm.Performs, 1, 1, productFrame("check", 9))
+	s.addLockOp(shm.IsDelayed, 1, 1, productFrame("check", 10))
 	for line := range 12 {
-		s.lock(shm.Performs, 2, 1, own("change", 20+line))
+		s.addLockOp(shm.Performs, 2, 1, productFrame("change", 20+line))
 	}
-	s.lock(shm.Performs, 1, 1, own("check", 10))
-	steps := sample().narrate(s.Result, nil).Steps
+	s.addLockOp(shm.Performs, 1, 1, productFrame("check", 10))
+	steps := newNarrator().narrate(s.Result, nil).Steps
 	require.Equal(t, []string{
 		"check 9", "check 10 DELAYED before it", "change 20 OVERTAKES", "change 21 OVERTAKES", "check 10",
 	}, listed(Essentials(steps, "TestX")))

@@ -41,7 +41,7 @@ func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reas
 	})
 	// The View has the folders that the process sees. If private copies of folders were the cause, the failure would
 	// occur in every run.
-	if reason == "" && f.process.View.IsPrivate() && run.repeat(ctx, f) == account.Stands {
+	if reason == "" && f.process.View.IsPrivate() && run.repeat(ctx, f) == account.StillFails {
 		return account.Unconfirmed, errPrivate
 	}
 	return reason, nil
@@ -66,9 +66,9 @@ const networkRounds = 5
 // machine's network. Otherwise the failure stands.
 func (r *Run) compareNetworks(ctx context.Context, f Failure) account.Outcome {
 	for range networkRounds {
-		if r.alone(ctx, f, false).outcomeFor(f.TestFailure) != account.Stands ||
+		if r.alone(ctx, f, false).outcomeFor(f.TestFailure) != account.StillFails ||
 			r.alone(ctx, f, true).outcomeFor(f.TestFailure) != account.Gone {
-			return account.Stands
+			return account.StillFails
 		}
 	}
 	return account.Gone
@@ -81,12 +81,12 @@ const maxRepeats = 3
 // share that run.
 func (r *Run) repeat(ctx context.Context, f Failure) account.Outcome {
 	p := f.process
-	if p.earlier == maxRepeats {
+	if p.priorRuns == maxRepeats {
 		return account.Unclear
 	}
 	if p.repeat == nil {
 		p.repeat = start(ctx, r.Test, p.mode)
-		p.repeat.earlier = p.earlier + 1
+		p.repeat.priorRuns = p.priorRuns + 1
 		r.addFailures(p.repeat)
 		// EndedBy names a test that has kept the process from running the other tests.
 		if r.Reason == account.NotRun && p.repeat.err == nil && p.repeat.EndedBy == "" {
@@ -103,7 +103,7 @@ func (p *process) outcomeFor(f verdict.TestFailure) account.Outcome {
 	switch {
 	// The time limit applies to the whole package, so it may end another test this time.
 	case slices.ContainsFunc(p.Failures, isSameTest), isTimeout(f) && p.hasTimedOut():
-		return account.Stands
+		return account.StillFails
 	case p.Output != "" && p.HasPassed(f.Test):
 		return account.Gone
 	}

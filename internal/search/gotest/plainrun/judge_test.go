@@ -34,9 +34,9 @@ func TestOnlyAPassOfTheSameTestMakesAFailureFlaky(t *testing.T) {
 	}{
 		{"it passes", failA + "FAIL\n", ended(passA+"PASS\n", true), account.Gone},
 		{"another test fails", failA + "FAIL\n", ended(passA+failB+"FAIL\n", false), account.Gone},
-		{"it fails again", failA + "FAIL\n", ended(failA+"FAIL\n", false), account.Stands},
+		{"it fails again", failA + "FAIL\n", ended(failA+"FAIL\n", false), account.StillFails},
 		{"it is not reached", failB + "FAIL\n", ended("=== RUN   TestA\n", false), account.Unclear},
-		{"the next test times out", runA + timeout, ended(passA+runB+timeout, false), account.Stands},
+		{"the next test times out", runA + timeout, ended(passA+runB+timeout, false), account.StillFails},
 		// The first process fails after all tests have passed, so its failure belongs to no test.
 		{"a test hides the end", passA + "PASS\n", ended(failA+"FAIL\n", false), account.Unclear},
 		{"no process", passA + "PASS\n", &process{}, account.Unclear},

@@ -42,10 +42,10 @@ func (f Failure) Mode() loop.Mode { return f.process.mode }
 // A process is a finished execution of the package's test binary.
 type process struct {
 	loop.Ended
-	mode    loop.Mode
-	err     error    // see loop.Test.Run
-	repeat  *process // the next process with the same mode; nil until a failure needs it
-	earlier int      // the number of earlier processes with the same mode
+	mode      loop.Mode
+	err       error    // see loop.Test.Run
+	repeat    *process // the next process with the same mode; nil until a failure needs it
+	priorRuns int      // the number of earlier processes with the same mode
 }
 
 func start(ctx context.Context, test loop.Test, m loop.Mode) *process {
@@ -72,7 +72,7 @@ func (r *Run) runAll(ctx context.Context, test loop.Test, m loop.Mode) (first *p
 		case p.EndedBy == verdict.OutsideOfTests, p.hasTimedOut(), ends == maxEarlyEnds:
 			r.setAside(account.NotRun, fmt.Errorf("%s has ended the process before the other tests", p.EndedBy))
 		default:
-			m.Skip = strings.TrimPrefix(m.Skip+"|"+gotest.Exactly(p.EndedBy), "|")
+			m.Skip = strings.TrimPrefix(m.Skip+"|"+gotest.ExactPattern(p.EndedBy), "|")
 			continue
 		}
 		return first

@@ -19,8 +19,8 @@ var errNoArgument = errors.New("no value can be made of this type")
 // expression returns Go code for the argument of type t that package sim/ops generates for a choice, the index of one
 // of the type's few values. number is a Go expression to add to a numeric argument, or empty.
 func (w *writer) expression(t types.Type, choice int, number string) (string, error) {
-	for _, made := range w.made {
-		if types.Identical(made.of, t) {
+	for _, made := range w.generators {
+		if types.Identical(made.resultType, t) {
 			if number != "" {
 				return fmt.Sprintf("%s(%d + %s)", made.name, choice, number), nil
 			}

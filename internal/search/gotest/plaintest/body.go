@@ -34,21 +34,21 @@ type writer struct {
 	subject     types.Type // the type under test
 	subjectName string
 	operations  map[string]*operation
-	made        []argumentFunction // the functions that generate arguments
+	generators  []argumentFunction // the functions that generate arguments
 	taken       map[string]bool    // names of variables
 
 	before, after []*call   // the sequential calls before and after the concurrent calls
 	beside        [][]*call // the concurrent calls, by goroutine
 	recorded      int       // the number of calls whose results are compared
-	waits         bool      // Some call may rightly block forever.
+	mayBlock      bool      // Some call may rightly block forever.
 }
 
 // ownNames has the variables and packages that the written statements may use.
 const ownNames = "before cancel end g got n possible ready release results returned " +
 	"atomic context errors fmt runtime sort strings time"
 
-// free returns a variant of name that is not yet used in the file.
-func (w *writer) free(name string) string {
+// uniqueName returns a variant of name that is not yet used in the file.
+func (w *writer) uniqueName(name string) string {
 	if w.taken == nil {
 		w.taken = map[string]bool{endedContext: true, endingContext: true}
 		for own := range strings.FieldsSeq(ownNames) {
@@ -79,14 +79,14 @@ func (w *writer) body() (string, error) {
 		return "", errors.New("the constructor is not written in the call of ops.Check")
 	}
 	w.subject = construct.Results().At(0).Type()
-	w.subjectName = w.free(variableName(w.subject))
+	w.subjectName = w.uniqueName(variableName(w.subject))
 	if err := w.operationsOf(); err != nil {
 		return "", err
 	}
 	if err := w.resolveAll(); err != nil {
 		return "", err
 	}
-	possible, err := w.possible()
+	possible, err := w.possibleResults()
 	if err != nil {
 		return "", err
 	}
@@ -154,7 +154,7 @@ func (w *writer) calls() []*call { return slices.Concat(w.before, slices.Concat(
 
 // declarations writes the functions that the calls need.
 func (w *writer) declarations(b *strings.Builder, round string) {
-	for _, made := range w.made {
+	for _, made := range w.generators {
 		if containsWord(round, made.name) {
 			fmt.Fprintf(b, "%s := %s\n", made.name, w.textOf(made.expression))
 		}
@@ -223,9 +223,9 @@ func (w *writer) round(compare bool) string {
 	if compare {
 		if w.program.Crowd() { // Many goroutines make the same call.
 			w.imports["sort"] = "sort"
-			first := recordedOf(w.before)
+			first := countCompared(w.before)
 			fmt.Fprintf(&b, "sort.Strings(results[%d:%d]) // any of the goroutines may be the first\n",
-				first, first+recordedOf(slices.Concat(w.beside...)))
+				first, first+countCompared(slices.Concat(w.beside...)))
 		}
 		w.imports["strings"] = "strings"
 		b.WriteString("if got := strings.Join(results, \"; \"); !possible[got] {\n" +
@@ -240,7 +240,7 @@ func (w *writer) callStatements(compare bool) string {
 	next := 0 // the index of the next call whose results are compared
 	write := func(to *strings.Builder, calls []*call, index string) {
 		for _, c := range calls {
-			if compare && len(c.records) > 0 {
+			if compare && len(c.resultForms) > 0 {
 				if index == "" {
 					w.statement(to, c, fmt.Sprintf("results[%d]", next))
 				} else {
@@ -277,7 +277,7 @@ func (w *writer) callStatements(compare bool) string {
 	}
 	fmt.Fprintf(&b, "for n := 0; n < %d; n++ {\nselect {\ncase <-returned:\ncase <-time.After(%s):\n", n,
 		duration(w.limit()))
-	if !w.waits {
+	if !w.mayBlock {
 		b.WriteString("t.Fatal(\"" + failsHang + "\")\n")
 	}
 	b.WriteString("}\n}\n")
@@ -290,7 +290,7 @@ func (w *writer) callStatements(compare bool) string {
 
 // limit is how long the test waits for a goroutine.
 func (w *writer) limit() time.Duration {
-	if w.waits {
+	if w.mayBlock {
 		return shortWait + w.Specification.Took.Truncate(shortWait)
 	}
 	return maxCall + w.Specification.Took.Truncate(time.Second)
@@ -304,16 +304,16 @@ func (w *writer) statement(b *strings.Builder, c *call, target string) {
 	case target == "" && !needed:
 	case len(c.results) == 1 && !needed:
 		w.imports["fmt"] = "fmt"
-		text = fmt.Sprintf("%s = %s", target, sprintf([]string{c.records[0].of(text)}, c.records))
+		text = fmt.Sprintf("%s = %s", target, sprintf([]string{c.resultForms[0].of(text)}, c.resultForms))
 	default:
 		names := slices.Clone(c.results)
 		var arguments []string
 		if target != "" {
 			w.imports["fmt"] = "fmt"
-			for _, record := range c.records {
+			for _, record := range c.resultForms {
 				if names[record.result] == "" {
 					result := c.operation.signature.Results().At(record.result)
-					names[record.result] = w.free(variableName(result.Type()))
+					names[record.result] = w.uniqueName(variableName(result.Type()))
 				}
 				arguments = append(arguments, record.of(names[record.result]))
 			}
@@ -325,7 +325,7 @@ func (w *writer) statement(b *strings.Builder, c *call, target string) {
 		}
 		text = fmt.Sprintf("%s := %s", strings.Join(names, ", "), text)
 		if target != "" {
-			text += fmt.Sprintf("\n%s = %s", target, sprintf(arguments, c.records))
+			text += fmt.Sprintf("\n%s = %s", target, sprintf(arguments, c.resultForms))
 		}
 	}
 	if c.Repeat > 1 {

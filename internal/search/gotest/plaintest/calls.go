@@ -23,7 +23,7 @@ type operation struct {
 
 // argumentFunction is a function that the test passes to ops.Arg. It generates the arguments of one type.
 type argumentFunction struct {
-	of         types.Type
+	resultType types.Type
 	expression ast.Expr
 	name       string
 }
@@ -31,11 +31,11 @@ type argumentFunction struct {
 // call is a call of the program.
 type call struct {
 	program.Call
-	operation *operation
-	arguments []string
-	guard     string     // a variable among the arguments; the call is made only if it is not nil
-	results   []string   // the variable for each result; "" for a result that is not needed
-	records   []textForm // the text form of each result that is compared
+	operation   *operation
+	arguments   []string
+	guard       string     // a variable among the arguments; the call is made only if it is not nil
+	results     []string   // the variable for each result; "" for a result that is not needed
+	resultForms []textForm // the text form of each result that is compared
 }
 
 // operationsOf fills w.operations and w.made (the argument functions) from the arguments of the call of ops.Check.
@@ -47,8 +47,8 @@ func (w *writer) operationsOf() error {
 	next := 0
 	for _, argument := range w.call.Args[2:] {
 		if of, function, ok := w.argOption(argument); ok {
-			name := fmt.Sprintf("argument%d", len(w.made)+1)
-			w.made = append(w.made, argumentFunction{of: of, expression: function, name: name})
+			name := fmt.Sprintf("argument%d", len(w.generators)+1)
+			w.generators = append(w.generators, argumentFunction{resultType: of, expression: function, name: name})
 			continue
 		}
 		if named, ok := w.pkg.TypesInfo.TypeOf(argument).(*types.Named); ok && named.Obj().Name() == "Setting" {
@@ -62,7 +62,7 @@ func (w *writer) operationsOf() error {
 		key := w.Specification.Operations[next]
 		next++
 		w.operations[key] = &operation{
-			expression: function, signature: signature, name: w.free(lowerFirst(key)), mustReturn: mustReturn,
+			expression: function, signature: signature, name: w.uniqueName(lowerFirst(key)), mustReturn: mustReturn,
 		}
 	}
 	return nil
@@ -160,7 +160,7 @@ func (w *writer) take(t types.Type, owned []value) (string, []value, error) {
 			continue
 		}
 		if v.call.results[v.result] == "" {
-			v.call.results[v.result] = w.free(variableName(t))
+			v.call.results[v.result] = w.uniqueName(variableName(t))
 		}
 		return v.call.results[v.result], append(owned[:i:i], owned[i+1:]...), nil
 	}
@@ -205,8 +205,8 @@ func (w *writer) fits(t types.Type) bool {
 	if !ok || wanted.NumMethods() == 0 || !types.Implements(w.subject, wanted) {
 		return false
 	}
-	for _, made := range w.made {
-		if types.Identical(made.of, t) {
+	for _, made := range w.generators {
+		if types.Identical(made.resultType, t) {
 			return false
 		}
 	}

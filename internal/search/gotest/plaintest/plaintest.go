@@ -65,7 +65,7 @@ func Write(ctx context.Context, folder string, flags []string, f Finding) (Sourc
 func WriteChecked(pkg *packages.Package, text []byte, f Finding) (Source, error) {
 	c := &check{pkg: pkg, file: pkg.Syntax[0], text: text}
 	c.find(f.Line)
-	c.isAlone = true
+	c.isOffDisk = true
 	if f.Problem != "" || c.call == nil {
 		return Source{}, errors.New(cmp.Or(f.Problem, "the test does not call ops.Check"))
 	}
@@ -87,13 +87,13 @@ func (c *check) write(f Finding) (Source, error) {
 
 // check is the call of ops.Check that has generated a program.
 type check struct {
-	pkg      *packages.Package
-	text     []byte // the source of the file that contains the call
-	file     *ast.File
-	function *ast.FuncDecl // the test
-	call     *ast.CallExpr
-	others   []*ast.CallExpr // the other calls of Check in the same test
-	isAlone  bool            // go test does not build the call's file, so the file's declarations must be copied
+	pkg       *packages.Package
+	text      []byte // the source of the file that contains the call
+	file      *ast.File
+	function  *ast.FuncDecl // the test
+	call      *ast.CallExpr
+	others    []*ast.CallExpr // the other calls of Check in the same test
+	isOffDisk bool            // go test does not build the call's file, so the file's declarations must be copied
 }
 
 // findCheck finds the call of Check in the source of a package's tests.
@@ -180,7 +180,7 @@ func (w *writer) source(body string) (Source, error) {
 		from, to int
 		text     string
 	}
-	changes := []change{{w.offset(w.call.Pos()), w.offset(w.call.End()), w.unused(body) + body}}
+	changes := []change{{w.offset(w.call.Pos()), w.offset(w.call.End()), w.blankAssignments(body) + body}}
 	for _, other := range w.others {
 		changes = append(changes, change{w.offset(other.Pos()), w.offset(other.End()), ""})
 	}
@@ -195,7 +195,7 @@ func (w *writer) source(body string) (Source, error) {
 	function.Write(w.text[from:w.offset(w.function.Body.End())])
 
 	s, code := Source{Name: w.unusedName()}, function.String()
-	if w.isAlone {
+	if w.isOffDisk {
 		code = w.withDeclarations(code, s.Name)
 	} else {
 		s.Needs = w.needs(code)
@@ -291,8 +291,8 @@ func (w *writer) packageName(path string) string {
 	return path[strings.LastIndexByte(path, '/')+1:]
 }
 
-// unused returns assignments for local variables that only the call of Check used.
-func (w *writer) unused(body string) string {
+// blankAssignments returns assignments for local variables that only the call of Check used.
+func (w *writer) blankAssignments(body string) string {
 	var text strings.Builder
 	seen := map[types.Object]bool{}
 	ast.Inspect(w.call, func(n ast.Node) bool {

@@ -75,17 +75,17 @@ func (f textForm) expected(t types.Type, text string) string {
 	return text
 }
 
-// possible returns the texts of the results that sequential orders lead to, or nil if the finding is not about results.
-// w.Possible has the results of each call in each order. w.Varies marks the calls whose results differ even between
-// equal sequential runs.
-func (w *writer) possible() ([]string, error) {
+// possibleResults returns the texts of the results that sequential orders lead to, or nil if the finding is not about
+// results. w.Possible has the results of each call in each order. w.Varies marks the calls whose results differ even
+// between equal sequential runs.
+func (w *writer) possibleResults() ([]string, error) {
 	calls := w.calls()
 	for _, results := range w.Possible {
 		for i, values := range results {
-			w.waits = w.waits || values == nil && (w.Kind != program.Hang || !calls[i].operation.mustReturn)
+			w.mayBlock = w.mayBlock || values == nil && (w.Kind != program.Hang || !calls[i].operation.mustReturn)
 		}
 	}
-	if w.waits && w.Kind == program.Hang {
+	if w.mayBlock && w.Kind == program.Hang {
 		return nil, errors.New("some of its calls wait also when they are made one after the other")
 	}
 	if w.Kind != program.WrongResult && w.Kind != program.WrongState {
@@ -97,11 +97,11 @@ func (w *writer) possible() ([]string, error) {
 		}
 		for i := range c.results {
 			if f, ok := formatOf(c.operation.signature.Results().At(i).Type(), i); ok && c.Repeat <= 1 {
-				c.records = append(c.records, f)
+				c.resultForms = append(c.resultForms, f)
 			}
 		}
 	}
-	w.recorded = recordedOf(calls)
+	w.recorded = countCompared(calls)
 	if w.recorded == 0 {
 		return nil, errors.New("its results cannot be compared as text")
 	}
@@ -109,18 +109,18 @@ func (w *writer) possible() ([]string, error) {
 	for _, results := range w.Possible {
 		var texts []string
 		for i, c := range calls {
-			if len(results[i]) == 0 || len(c.records) == 0 {
+			if len(results[i]) == 0 || len(c.resultForms) == 0 {
 				continue
 			}
 			var values []string
-			for _, f := range c.records {
+			for _, f := range c.resultForms {
 				result := c.operation.signature.Results().At(f.result)
 				values = append(values, f.expected(result.Type(), results[i][f.result]))
 			}
 			texts = append(texts, strings.Join(values, ", "))
 		}
-		if first := recordedOf(w.before); w.program.Crowd() && len(texts) == w.recorded {
-			slices.Sort(texts[first : first+recordedOf(slices.Concat(w.beside...))])
+		if first := countCompared(w.before); w.program.Crowd() && len(texts) == w.recorded {
+			slices.Sort(texts[first : first+countCompared(slices.Concat(w.beside...))])
 		}
 		if text := strings.Join(texts, "; "); len(texts) == w.recorded && !slices.Contains(all, text) {
 			all = append(all, text)
@@ -130,11 +130,11 @@ func (w *writer) possible() ([]string, error) {
 	return all, nil
 }
 
-// recordedOf returns the number of calls whose results are compared.
-func recordedOf(calls []*call) int {
+// countCompared returns the number of calls whose results are compared.
+func countCompared(calls []*call) int {
 	n := 0
 	for _, c := range calls {
-		if len(c.records) > 0 {
+		if len(c.resultForms) > 0 {
 			n++
 		}
 	}

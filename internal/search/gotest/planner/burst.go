@@ -18,8 +18,8 @@ import (
 // the call site of one of the two operations of a race.
 
 const (
-	minBigRaces    = 64  // A test is big if a quiet run has this many pairs of racing sites.
-	runsPerRace    = 5   // With fewer than 2*minBigRaces races, bursts begin after this many runs per race.
+	minBurstRaces  = 64  // A test is big if a quiet run has this many pairs of racing sites.
+	runsPerRace    = 5   // With fewer than 2*minBurstRaces races, bursts begin after this many runs per race.
 	maxBurst       = 128 // delays that a burst adds to its parent
 	maxGenerations = 4   // the longest chain of bursts that continue each other
 	maxParents     = 32  // bursts that are kept to be continued
@@ -31,7 +31,7 @@ const (
 // bursts plans the runs of burstArm, the strategy that makes bursts. A race is represented by a mutation: the delay
 // that would reverse it.
 type bursts struct {
-	quiet   burstParent      // the latest quiet run with at least minBigRaces races
+	quiet   burstParent      // the latest quiet run with at least minBurstRaces races
 	parents []burstParent    // bursts, each with the races that it has exposed
 	usual   map[uint64]bool  // the races of quiet runs, by unorderedPair
 	tries   map[Feature]int  // how many bursts have reversed a race
@@ -48,12 +48,12 @@ type burstParent struct {
 // first: every race is soon tried, and adding delays one by one is more precise than a burst.
 func (b *bursts) available(runs int) bool {
 	races := len(b.quiet.races)
-	return races >= 2*minBigRaces || races > 0 && runs >= runsPerRace*races
+	return races >= 2*minBurstRaces || races > 0 && runs >= runsPerRace*races
 }
 
 // unorderedPair returns a key that is the same for a race and its reversal.
 func unorderedPair(m mutation) uint64 {
-	return uint64(min(m.code[0], m.code[1]))<<32 | uint64(max(m.code[0], m.code[1]))
+	return uint64(min(m.sitePair[0], m.sitePair[1]))<<32 | uint64(max(m.sitePair[0], m.sitePair[1]))
 }
 
 // burstRaces returns the races that a burst can reverse in a quiet run of a big test, or in another burst. It leaves
@@ -69,7 +69,7 @@ func burstRaces(p Plan, r overlay.Result, found []mutation) []mutation {
 	switch {
 	case p.generation > 0:
 		return races
-	case len(races) < minBigRaces:
+	case len(races) < minBurstRaces:
 		return nil
 	}
 	// Find the races again as for a burst, which tracks many goroutines better. With moduleSite, sites are lines of the
@@ -131,7 +131,7 @@ func (b *bursts) locate(stacks map[Feature][]overlay.Frame, o Options) {
 
 func (b *bursts) priority(m mutation) float64 {
 	priority := m.weight / float64(1+b.tries[m.feature])
-	if b.outside[m.code[0]] && b.outside[m.code[1]] {
+	if b.outside[m.sitePair[0]] && b.outside[m.sitePair[1]] {
 		priority *= otherPackageWeight
 	}
 	return priority
@@ -175,9 +175,9 @@ func (b *bursts) next(random *rand.Rand) Plan {
 	parent := b.pickParent(random)
 	plan := Plan{
 		Seed: parent.plan.Seed, Quiet: true, Delays: slices.Clone(parent.plan.Delays),
-		generation: parent.plan.generation + 1, described: b.outside == nil,
+		generation: parent.plan.generation + 1, needsEvents: b.outside == nil,
 	}
-	if plan.described {
+	if plan.needsEvents {
 		b.outside = map[Feature]bool{}
 	}
 	var stalled time.Duration
@@ -191,13 +191,13 @@ func (b *bursts) next(random *rand.Rand) Plan {
 	for _, m := range b.ranked(parent.races, random) {
 		at := m.places[random.IntN(len(m.places))]
 		point := [2]uint32{at.goroutine, at.point}
-		if taken[point] || stalled+at.least.Stall() > maxBurstStall || len(added) > 0 && !admits(at, added) {
+		if taken[point] || stalled+at.minDelay.Stall() > maxBurstStall || len(added) > 0 && !admits(at, added) {
 			continue
 		}
 		taken[point], added = true, append(added, at)
-		stalled += at.least.Stall()
+		stalled += at.minDelay.Stall()
 		b.tries[m.feature]++
-		plan.Delays = append(plan.Delays, Delay{at.goroutine, at.point, at.least})
+		plan.Delays = append(plan.Delays, Delay{at.goroutine, at.point, at.minDelay})
 		if len(added) == maxBurst {
 			break
 		}

@@ -72,8 +72,8 @@ func TestBurstsReachTwoDelaysAmongHarmlessRaces(t *testing.T) {
 }
 
 func TestSmallTestsHaveNoBursts(t *testing.T) {
-	_, want, _ := searchHaystack(false, minBigRaces-1)
-	_, got, _ := searchHaystack(true, minBigRaces-1)
+	_, want, _ := searchHaystack(false, minBurstRaces-1)
+	_, got, _ := searchHaystack(true, minBurstRaces-1)
 	require.Equal(t, want, got)
 }
 
@@ -86,9 +86,9 @@ func TestSingleDelaysGoFirstAmongFewRaces(t *testing.T) {
 }
 
 func TestDelaysOfABurstDoNotAddUpToATimeout(t *testing.T) {
-	g, _, _ := searchHaystack(true, 2*minBigRaces)
+	g, _, _ := searchHaystack(true, 2*minBurstRaces)
 	for _, m := range g.bursts.quiet.races {
-		m.places[0].least = overlay.MaxStall
+		m.places[0].minDelay = overlay.MaxStall
 	}
 	var longest time.Duration
 	for seed := range uint64(20) {

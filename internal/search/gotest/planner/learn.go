@@ -12,11 +12,11 @@ func (g *Planner) learn(r *run) {
 		g.bursts.locate(o.stacks, g.options)
 		g.bursts.learn(r.plan, o.races)
 	}
-	g.workload = g.workload || o.workload
+	g.usesWorkload = g.usesWorkload || o.workload
 	if g.learned == quietRun {
 		g.starts = startPlans(r.plan.Seed, o.starts)
 	}
-	if r.arm.isContinued() {
+	if r.arm.mayBeExtended() {
 		g.addCandidates(r)
 	}
 	var fresh []Feature               // features that are new, or were reached by a simpler plan than before
@@ -37,7 +37,7 @@ func (g *Planner) learn(r *run) {
 	if r.arm == deadlineArm { // o.held: a goroutine was delayed until a timer fired
 		g.tolerance = movingAverage(g.tolerance, o.held)
 	}
-	if len(fresh) > 0 && !g.options.OnlyBlind && r.arm.isContinued() {
+	if len(fresh) > 0 && !g.options.OnlyBlind && r.arm.mayBeExtended() {
 		g.kept = append(g.kept, Entry{r.plan, fresh[:min(len(fresh), maxFeatures)]})
 		if len(g.kept) > 4*maxEntries {
 			g.kept = minimize(g.kept)
@@ -78,7 +78,7 @@ const maxRareTimes = 4
 // which a fault can be aimed.
 func (g *Planner) causedByFault(m mutation) bool {
 	usual := g.baseline[m.feature]
-	return m.arm == aimArm && m.follows && m.times > usual && usual < maxRareTimes
+	return m.arm == aimArm && m.followsChange && m.times > usual && usual < maxRareTimes
 }
 
 // contextOf returns a hash of how a run differs from a run without delays and faults, whatever its seed: by its delays,
@@ -99,7 +99,7 @@ func (g *Planner) contextOf(p Plan, mutations []mutation) (hash uint64) {
 // relevance estimates how much a mutation depends on the latest change of its run, from 0 to about 1. A mutation that
 // does not depend on it can be tried in a simpler run. simplest says that no simpler run has offered the mutation.
 func (g *Planner) relevance(m mutation, r *run, simplest bool) float64 {
-	newCode := g.baseline[m.code[0]] == 0 || g.baseline[m.code[1]] == 0
+	newCode := g.baseline[m.sitePair[0]] == 0 || g.baseline[m.sitePair[1]] == 0
 	if newCode && simplest { // Only this change is known to reach the code.
 		return 1
 	}
@@ -120,7 +120,7 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 	parent := r.plan
 	before, known := g.costs[m.feature]
 	simplest := !known || parent.cost() < before || parent.cost() == 0
-	if g.options.OnlyBlind || !simplest && !m.follows {
+	if g.options.OnlyBlind || !simplest && !m.followsChange {
 		return
 	}
 	// A site is a call site. All accesses to files are recorded, so an access to a file (onPath) without a race needs
@@ -147,7 +147,7 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 	if m.arm != longArm {
 		add(a, m)
 	}
-	mayStall := g.options.LongDelays || g.options.Busy && !parent.hasLongDelay() && m.places[0].least <= MaxBusyStall
+	mayStall := g.options.LongDelays || g.options.Busy && !parent.hasLongDelay() && m.places[0].minDelay <= MaxBusyStall
 	if mayStall && a == pairArm && m.arm != pairArm {
 		if m.arm == siteArm {
 			// A site may race with a timeout. That race shows as no pair of sites, and a frequent site can have it as

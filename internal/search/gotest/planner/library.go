@@ -35,12 +35,12 @@ func libraryRaces(p Plan, r overlay.Result) []mutation {
 	})
 	// A delay lets all other goroutines run, so one race of each line is enough: the race that needs the shortest
 	// delay.
-	slices.SortStableFunc(found, func(a, b mutation) int { return int(a.places[0].least) - int(b.places[0].least) })
+	slices.SortStableFunc(found, func(a, b mutation) int { return int(a.places[0].minDelay) - int(b.places[0].minDelay) })
 	var races []mutation
 	for _, m := range found {
-		if m.arm == pairArm && weights[m.code[0]] > 0 { // pairArm: the mutation adds a delay at a call site.
-			m.inDependency, m.inLibrary, m.weight = true, true, weights[m.code[0]]
-			races, weights[m.code[0]] = append(races, m), 0
+		if m.arm == pairArm && weights[m.sitePair[0]] > 0 { // pairArm: the mutation adds a delay at a call site.
+			m.inDependency, m.inLibrary, m.weight = true, true, weights[m.sitePair[0]]
+			races, weights[m.sitePair[0]] = append(races, m), 0
 		}
 	}
 	return races

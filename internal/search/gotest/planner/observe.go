@@ -44,16 +44,16 @@ type mutation struct {
 	feature Feature // the pair, site or trigger
 	arm     arm     // the way of planning a run that the mutation belongs to
 	weight  float64 // up to 1; high for what is rare
-	// follows says that the mutation comes after the latest change of the run's plan, and depends on that change.
-	follows    bool
-	proximity  float64    // up to 1; high for a delay that comes right after that change
-	code       [2]Feature // the mutation's two sites, or its trigger twice
-	longWeight float64    // for a site, the weight of a long delay there
-	times      int        // how often the run had the feature
-	places     []place    // for a delay: some of the points at which the run had the feature
-	seen       int        // the number of points from which places were sampled
-	trigger    nodes.Trigger
-	kind       int // the kind of the fault, as an index in trigger.Kinds
+	// followsChange says that the mutation comes after the latest change of the run's plan, and depends on that change.
+	followsChange bool
+	proximity     float64    // up to 1; high for a delay that comes right after that change
+	sitePair      [2]Feature // the mutation's two sites, or its trigger twice
+	longWeight    float64    // for a site, the weight of a long delay there
+	times         int        // how often the run had the feature
+	places        []place    // for a delay: some of the points at which the run had the feature
+	seen          int        // the number of points from which places were sampled
+	trigger       nodes.Trigger
+	kind          int // the kind of the fault, as an index in trigger.Kinds
 
 	inDependency bool // its sites are lines of dependencies
 	inLibrary    bool // it delays a goroutine of the standard library; see libraryRaces
@@ -64,13 +64,13 @@ type mutation struct {
 // A place is a point at which a goroutine can be delayed. The visits of a run are its recorded operations.
 type place struct {
 	goroutine, point uint32
-	least            overlay.Kind // the shortest delay that lets the other goroutine overtake this goroutine
+	minDelay         overlay.Kind // the shortest delay that lets the other goroutine overtake this goroutine
 	from, to         int32        // the positions of the two accesses among the visits
 }
 
 // sameDelay reports whether two places lead to the same delay.
 func (p place) sameDelay(other place) bool {
-	return p.goroutine == other.goroutine && p.point == other.point && p.least == other.least
+	return p.goroutine == other.goroutine && p.point == other.point && p.minDelay == other.minDelay
 }
 
 // Observe finds the features of a run, and its mutations. A run that has failed has no mutations, because most mutated
@@ -92,7 +92,7 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	}
 	o.mutations, o.order = findRaces(p, r, moduleSite), r.Order
 	o.races = burstRaces(p, r, o.mutations)
-	if p.described {
+	if p.needsEvents {
 		o.stacks = stacksOf(r)
 	}
 	// The cost of a plan rates how hard its failure would be to shrink. Other runs skip this second analysis, which is
@@ -118,11 +118,11 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 		}
 		m := mutation{
 			feature: featureOf(triggerFeature, choice.HashString(0, t.Name)), arm: aimArm, trigger: t,
-			weight:  float64(timingWeights[t.Timing] * inverseFrequency(t.Times)),
-			follows: len(p.Aims) > 0 && t.Times > t.Before,
-			times:   t.Times,
+			weight:        float64(timingWeights[t.Timing] * inverseFrequency(t.Times)),
+			followsChange: len(p.Aims) > 0 && t.Times > t.Before,
+			times:         t.Times,
 		}
-		m.code = [2]Feature{m.feature, m.feature}
+		m.sitePair = [2]Feature{m.feature, m.feature}
 		o.mutations = append(o.mutations, m)
 	}
 	for _, m := range o.mutations {

@@ -134,16 +134,16 @@ func (ps *places) plan(random *rand.Rand) (holds []nodes.Hold) {
 	scale := ps.scaleFor(wanted)
 	for _, at := range random.Perm(len(ps.all)) {
 		p := ps.all[at]
-		for n := int(ps.planned(p, scale) + random.Float64()); n > 0 && len(holds) < nodes.MaxHolds; n-- {
+		for n := int(ps.meanHolds(p, scale) + random.Float64()); n > 0 && len(holds) < nodes.MaxHolds; n-- {
 			holds = append(holds, ps.holdAt(p, random))
 		}
 	}
 	return holds
 }
 
-// planned returns the mean number of holds that a run plans at a place. A place that runs pass often gets fewer holds,
-// because bugs there are likely to show anyway, under random delays or in production.
-func (ps *places) planned(p *heldPlace, scale float64) float64 {
+// meanHolds returns the mean number of holds that a run plans at a place. A place that runs pass often gets fewer
+// holds, because bugs there are likely to show anyway, under random delays or in production.
+func (ps *places) meanHolds(p *heldPlace, scale float64) float64 {
 	weight := scale / float64((1+p.holds)*(1+p.holds)) / math.Sqrt(p.frequency())
 	return min(weight/ps.reach(p), p.limit)
 }
@@ -191,7 +191,7 @@ func (ps *places) scaleFor(wanted float64) (scale float64) {
 		expected := 0.0
 		for _, p := range ps.all {
 			if !p.isRare() {
-				expected += float64(ps.planned(p, scale) * ps.reach(p))
+				expected += float64(ps.meanHolds(p, scale) * ps.reach(p))
 			}
 		}
 		if expected >= wanted {

@@ -87,7 +87,7 @@ func TestHoldsReachTheLateStepsOfARareOperation(t *testing.T) {
 
 func TestAFrequentPlaceGetsFewerHolds(t *testing.T) {
 	ps := places{runs: 1}
-	planned := func(passes int) float64 { return ps.planned(&heldPlace{runs: 1, passes: passes, limit: 8}, 1) }
+	planned := func(passes int) float64 { return ps.meanHolds(&heldPlace{runs: 1, passes: passes, limit: 8}, 1) }
 	require.Greater(t, planned(10), 2*planned(100))
 }
 

@@ -32,13 +32,13 @@ type Plan struct {
 
 	// For a burst, a run that reverses many races at once (see burst.go), generation counts from 1; otherwise it is 0.
 	// No corpus has bursts.
-	generation int
-	described  bool // see NeedsEvents
+	generation  int
+	needsEvents bool // see NeedsEvents
 }
 
 // NeedsEvents reports whether the run must record its events with stacks, so that the planner learns which package each
 // call site belongs to.
-func (p Plan) NeedsEvents() bool { return p.described }
+func (p Plan) NeedsEvents() bool { return p.needsEvents }
 
 // Delay is an overlay.Delay, as a corpus stores it.
 type Delay struct {
@@ -52,8 +52,8 @@ const maxDepth = 6
 
 func (p Plan) depth() int { return len(p.Delays) + len(p.Aims) }
 
-// Blind reports whether the seed alone draws all delays and faults of the run.
-func (p Plan) Blind() bool { return !p.Quiet && p.depth() == 0 && !p.Final() && len(p.Holds) == 0 }
+// IsSeedOnly reports whether the seed alone draws all delays and faults of the run.
+func (p Plan) IsSeedOnly() bool { return !p.Quiet && p.depth() == 0 && !p.Final() && len(p.Holds) == 0 }
 
 // Final reports whether the planner learns nothing from the run, which then need not record its operations.
 func (p Plan) Final() bool { return p.Targets != nil || p.Conditions != nil }
@@ -140,7 +140,7 @@ func (p Plan) Choose(c choice.Choice) int {
 		return 0
 	}
 	if len(p.Holds) > 0 {
-		c = nodes.BesideHolds(c)
+		c = nodes.WeightsForHolds(c)
 	}
 	return choice.NewSeeded(p.Seed).Choose(c)
 }

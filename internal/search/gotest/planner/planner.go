@@ -29,8 +29,8 @@ const (
 	corpusArm                // An entry of the corpus runs again.
 )
 
-// isContinued reports whether later runs may continue the runs of an arm. Some arms make too many changes for that.
-func (a arm) isContinued() bool { return a != burstArm && a != holdArm }
+// mayBeExtended reports whether later runs may continue the runs of an arm. Some arms make too many changes for that.
+func (a arm) mayBeExtended() bool { return a != burstArm && a != holdArm }
 
 // Options say how a test is searched.
 type Options struct {
@@ -79,13 +79,13 @@ type Planner struct {
 	kept     []Entry         // the new entries for the corpus
 	novelty  Novelty
 
-	workload  bool   // a run has used a ready-made workload of package cluster
-	bursts    bursts // the state of burstArm
-	places    places // the state of holdArm
-	starts    []Plan // the plans of startArm that have not run
-	pools     [arms]pool
-	reward    [arms]float64 // the moving average of the fraction of an arm's runs that had a new feature
-	tolerance float64       // the moving average of the fraction of deadlineArm's runs whose timeout the test tolerated
+	usesWorkload bool   // a run has used a ready-made workload of package cluster
+	bursts       bursts // the state of burstArm
+	places       places // the state of holdArm
+	starts       []Plan // the plans of startArm that have not run
+	pools        [arms]pool
+	reward       [arms]float64 // the moving average of the fraction of an arm's runs that had a new feature
+	tolerance    float64       // the moving average of the fraction of deadlineArm's runs whose timeout the test tolerated
 
 	turns, blindTurns roundRobin // see nextArm
 }
@@ -145,7 +145,7 @@ func (g *Planner) Next(seed uint64) (index int, p Plan) {
 	g.planned++
 	g.open[index] = r
 	// A Blind plan has only a seed. The planner learns nothing from the run of a Final plan.
-	if !r.plan.Blind() && !r.plan.Final() && r.arm.isContinued() {
+	if !r.plan.IsSeedOnly() && !r.plan.Final() && r.arm.mayBeExtended() {
 		remember(g.made, r.plan.runID())
 	}
 	return index, r.plan
@@ -251,7 +251,7 @@ func (g *Planner) armWeight(a arm) float64 {
 	switch {
 	case (a == pairArm || a == dependencyArm) && g.options.Cluster:
 		weight *= clusterDelayWeight
-	case (a == blindArm || a == holdArm) && g.workload:
+	case (a == blindArm || a == holdArm) && g.usesWorkload:
 		weight *= workloadBlindWeight
 	case a == longArm && g.options.Busy:
 		weight *= busyLongWeight

@@ -65,7 +65,7 @@ func TestSearchFindsABugThatNeedsThreeChanges(t *testing.T) {
 	require.NotZero(t, failed)
 	require.Equal(t, Plan{Seed: 1000}, plans[0], "a seed alone repeats the first run")
 	// A blind run draws all its delays from its seed, without guidance from earlier runs.
-	require.True(t, slices.ContainsFunc(plans[openingRuns:], Plan.Blind), "some runs stay blind")
+	require.True(t, slices.ContainsFunc(plans[openingRuns:], Plan.IsSeedOnly), "some runs stay blind")
 	require.False(t, slices.ContainsFunc(plans, Plan.hasLongDelay))
 	require.Equal(t, 60-g.Novelty().Last, g.Quiet()) // Quiet counts the runs since the last new feature.
 

@@ -119,7 +119,7 @@ func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Ki
 		place = len(c.places) - 1 - place
 	}
 	at := c.places[place]
-	kind := max(at.least, shortest) // overlay.Deadline is the largest kind, and is kept.
+	kind := max(at.minDelay, shortest) // overlay.Deadline is the largest kind, and is kept.
 	if shortest > overlay.MaxStall {
 		kind = min(kind, longest)
 	}
@@ -165,7 +165,7 @@ func (p *pool) aim(c *candidate, random *rand.Rand) nodes.Aim {
 	p.forms[triedForm{t.Node, best.Form}]++
 	c.form = best.Form
 	from := 0
-	if c.follows {
+	if c.followsChange {
 		from = t.Before // skip the occurrences before the latest fault of the plan
 	}
 	among := t.Times - from

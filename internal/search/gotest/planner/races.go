@@ -62,9 +62,9 @@ type races struct {
 	recent     map[uint64][]access    // by object
 	visits     map[uint32]int         // by site
 
-	latest  Delay // the delay that was last added to the plan
-	resumed int32 // the position at which the delay latest has ended; 0 until then
-	mayHold bool  // the plan can take a delay until a timer fires
+	latest         Delay // the delay that was last added to the plan
+	resumed        int32 // the position at which the delay latest has ended; 0 until then
+	mayAddDeadline bool  // the plan can take a delay until a timer fires
 
 	found     []mutation
 	sites     [][2]uint32 // the two sites of each mutation in found
@@ -92,7 +92,7 @@ func findRaces(p Plan, r overlay.Result, see view) []mutation {
 	// A plan is Quiet if its seed draws no random delays. Its generation is above 0 only in a burst; see assignSlot.
 	s := races{
 		goroutines: map[uint32]*goroutine{}, signals: map[uint64]*clock{}, recent: map[uint64][]access{},
-		visits: map[uint32]int{}, byFeature: map[Feature]int{}, mayHold: p.Quiet && !p.hasDeadline(),
+		visits: map[uint32]int{}, byFeature: map[Feature]int{}, mayAddDeadline: p.Quiet && !p.hasDeadline(),
 		recycles: p.generation > 0,
 	}
 	if len(p.Delays) > 0 && p.generation == 0 {
@@ -112,7 +112,7 @@ func findRaces(p Plan, r overlay.Result, see view) []mutation {
 	}
 	for i, sites := range s.sites {
 		m := &s.found[i] // Rarity also counts the races themselves, because frequent sites may seldom race.
-		m.code = [2]Feature{featureOf(siteFeature, uint64(sites[0])), featureOf(siteFeature, uint64(sites[1]))}
+		m.sitePair = [2]Feature{featureOf(siteFeature, uint64(sites[0])), featureOf(siteFeature, uint64(sites[1]))}
 		slices.SortStableFunc(m.places, func(a, b place) int { return cmp.Compare(a.point, b.point) })
 		rarity := math.Sqrt(inverseFrequency(min(s.visits[sites[0]], s.visits[sites[1]])) * inverseFrequency(m.seen))
 		m.weight = float64(m.weight * rarity)
@@ -208,7 +208,7 @@ func (s *races) visitSite(g *goroutine, v shm.Visit, position int32) {
 		// A select statement or a library call visits several objects. All share its first point.
 		a.Point, a.position = g.call.Point, g.call.position
 	} else {
-		if v.Timer != 0 && s.mayHold {
+		if v.Timer != 0 && s.mayAddDeadline {
 			s.noteDeadline(a, v.Timer != g.call.Timer)
 		}
 		g.call, g.clock[g.slot] = a, position
@@ -312,11 +312,11 @@ func (s *races) note(f Feature, first, second *access, least overlay.Kind, a arm
 	follows := s.resumed > 0 && involved && (first.Goroutine != s.latest.Goroutine || first.Point > s.latest.Point)
 	near := proximity(second.position - s.resumed)
 	// A place that follows the latest delay is better than any place before it, so start anew.
-	if follows && !m.follows {
-		m.follows, m.proximity, m.places, m.seen = true, near, nil, 0
+	if follows && !m.followsChange {
+		m.followsChange, m.proximity, m.places, m.seen = true, near, nil, 0
 	}
 	m.times++
-	if follows != m.follows || follows && near < m.proximity/4 || slices.ContainsFunc(m.places, p.sameDelay) {
+	if follows != m.followsChange || follows && near < m.proximity/4 || slices.ContainsFunc(m.places, p.sameDelay) {
 		return
 	}
 	m.seen++

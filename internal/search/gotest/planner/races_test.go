@@ -114,7 +114,7 @@ func TestDeadlineIsAimedWhereATimerIsPending(t *testing.T) {
 // delaysOf returns the shortest delay for each place of a mutation.
 func delaysOf(m mutation) (delays []Delay) {
 	for _, p := range m.places {
-		delays = append(delays, Delay{p.goroutine, p.point, p.least})
+		delays = append(delays, Delay{p.goroutine, p.point, p.minDelay})
 	}
 	return delays
 }

@@ -38,7 +38,7 @@ func TestAReadyMadeWorkloadGetsMoreRunsWithRandomFaults(t *testing.T) {
 				{Name: "a during its first start", Kinds: kinds, Operations: 64},
 				{Name: "a after sending GET / to b", Kinds: kinds, Times: 50, OfWorkload: ofWorkload},
 			}))
-			if plan.Blind() {
+			if plan.IsSeedOnly() {
 				blind++
 			}
 		}

@@ -59,7 +59,7 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 // returns the innermost line that is not part of the synchronizing operation itself.
 func anchorsOf(p gotest.Package, stack []overlay.Frame) (anchors []settings.Anchor) {
 	for _, f := range stack {
-		if len(anchors) == len(shm.Target{}.Spans) || p.Standard(f.File) {
+		if len(anchors) == len(shm.Target{}.Spans) || p.IsStandardFile(f.File) {
 			continue
 		}
 		if a := evidence.AnchorAt(p.Module, p.Relative(f.File), f.Line); len(anchors) == 0 || a.Text != "" {

@@ -21,9 +21,9 @@ func (r Result) key() string {
 	return r.Failure.Key
 }
 
-// asAside returns the account of the run if it is set aside for a reason.
-func (r Result) asAside(reason account.Reason) account.Account {
-	return account.OfAside(reason, 1).WithKey(r.key())
+// accountAsSetAside returns the account of the run if it is set aside for a reason.
+func (r Result) accountAsSetAside(reason account.Reason) account.Account {
+	return account.OfSetAside(reason, 1).WithKey(r.key())
 }
 
 // whyUnrepeated returns why a failing run is set aside if another run with its choices does not have its failure.
@@ -87,28 +87,28 @@ func (runs baselineRuns) plus(more baselineRuns) baselineRuns {
 // Failures returns the number of the baseline's failing runs that no control run has judged yet.
 func (b Baseline) Failures() int { return b.runs.failed }
 
-// Aside returns the account of the baseline's runs that have not passed. It leaves out the failing runs if the
+// SetAsideRuns returns the account of the baseline's runs that have not passed. It leaves out the failing runs if the
 // baseline has their failure in b.Found, because the search then counts those runs.
-func (b Baseline) Aside() account.Account {
+func (b Baseline) SetAsideRuns() account.Account {
 	failed, stopped := account.WithSockets, account.OutOfTime
 	if b.runs.ended > 0 && b.runs.stoppedUse.outlasts(b.runs.endedUse) || b.Obstacle == TooSlow && b.runs.mayHang {
 		stopped = account.TimedOut
 	}
-	a := b.runs.aside.Plus(account.OfAside(stopped, b.runs.stopped))
+	a := b.runs.aside.Plus(account.OfSetAside(stopped, b.runs.stopped))
 	if b.Found != nil {
 		return a
 	}
 	switch b.Obstacle {
 	case Skips:
-		a = a.Plus(account.OfAside(account.Skipped, 1))
+		a = a.Plus(account.OfSetAside(account.Skipped, 1))
 	case SometimesWrites:
-		a, failed = a.Plus(account.OfAside(account.MayFail, 1)), account.Unconfirmed
+		a, failed = a.Plus(account.OfSetAside(account.MayFail, 1)), account.Unconfirmed
 	case Writes:
-		a, failed = a.Plus(account.OfAside(account.RefusedWrite, 1)), account.Unconfirmed
+		a, failed = a.Plus(account.OfSetAside(account.RefusedWrite, 1)), account.Unconfirmed
 	case NeedsLinux:
-		a, failed = a.Plus(account.OfAside(account.Refused, 1)), account.Unconfirmed
-	case NoRun, NewerLibrary:
-		a, failed = a.Plus(account.OfAside(account.NotRun, 1)), account.Unconfirmed
+		a, failed = a.Plus(account.OfSetAside(account.Refused, 1)), account.Unconfirmed
+	case CannotStart, NewerLibrary:
+		a, failed = a.Plus(account.OfSetAside(account.NotRun, 1)), account.Unconfirmed
 	case TooSlow:
 		failed = account.Unconfirmed
 	case Differs:
@@ -126,8 +126,9 @@ func (b Baseline) Plus(aside account.Account) Baseline {
 	return b
 }
 
-// And adds the runs of another baseline to this baseline. One decision then settles whether the failures of both count.
-func (b Baseline) And(other Baseline) Baseline {
+// WithRunsOf adds the runs of another baseline to this baseline. One decision then settles whether the failures of both
+// count.
+func (b Baseline) WithRunsOf(other Baseline) Baseline {
 	b.runs = b.runs.plus(other.runs)
 	return b
 }
@@ -136,25 +137,25 @@ func (b Baseline) And(other Baseline) Baseline {
 // on whether they count also covers the earlier failing runs. Otherwise the earlier failing runs are set aside.
 func (b Baseline) After(earlier Baseline) Baseline {
 	if b.runs.failed == 0 {
-		earlier = earlier.Plus(account.OfAside(cmp.Or(b.ruling, account.Unconfirmed), earlier.runs.failed))
+		earlier = earlier.Plus(account.OfSetAside(cmp.Or(b.asideReason, account.Unconfirmed), earlier.runs.failed))
 		earlier.runs.failed = 0
 	}
-	return b.And(earlier)
+	return b.WithRunsOf(earlier)
 }
 
 // ReplayBody returns the explore.Body that runs the test for a replay, and for the similar schedules that a replay
 // tries. The body adds each failing run to aside, which the caller needs if the replay passes. aside also has the trial
 // run of ForReplay if that run has failed, and the recorded run if it skips the test.
 func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
-	aside = new(t.probed)
+	aside = new(t.trialAccount)
 	isRecorded := true
 	var mu sync.Mutex // guards aside and isRecorded, because the runs of the body may be concurrent
-	t.saw = func(r Result) {
+	t.onRun = func(r Result) {
 		mu.Lock()
 		defer mu.Unlock()
-		*aside = aside.Plus(t.besideReplay(r))
+		*aside = aside.Plus(t.failedProcesses(r))
 		if isRecorded && r.Aside == account.Skipped {
-			*aside = aside.Plus(account.OfAside(account.Skipped, 1))
+			*aside = aside.Plus(account.OfSetAside(account.Skipped, 1))
 		}
 		isRecorded = false
 	}
@@ -164,9 +165,9 @@ func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explo
 	return t.Scenario(ctx).Body, aside
 }
 
-// besideReplay returns the account of a run's processes that have failed, or may have failed. The account applies if
+// failedProcesses returns the account of a run's processes that have failed, or may have failed. The account applies if
 // the replay of the recorded failure passes.
-func (t Test) besideReplay(r Result) account.Account {
+func (t Test) failedProcesses(r Result) account.Account {
 	switch {
 	case r.Failure == nil && sourcetree.Refused(r.Refused):
 		r.Aside = account.MayFail
@@ -175,5 +176,5 @@ func (t Test) besideReplay(r Result) account.Account {
 	case r.Failure != nil && t.Accepts != nil && t.Accepts(r.Failure):
 		r.Aside = account.Decide(account.Facts{Accepted: true}, nil)
 	}
-	return r.Replaced.Plus(account.OfAside(cmp.Or(r.Aside, account.NearReplay), 1))
+	return r.Replaced.Plus(account.OfSetAside(cmp.Or(r.Aside, account.NearReplay), 1))
 }

@@ -59,8 +59,8 @@ func TestNoRetryDropsAFailingProcess(t *testing.T) {
 
 			h.failed = 0
 			b := test.Examine(t.Context(), time.Hour) // runs the baseline
-			require.Zero(t, b.Aside().Missing())
-			require.True(t, h.failed == 0 || b.Found != nil || b.Aside().Started > 0)
+			require.Zero(t, b.SetAsideRuns().Missing())
+			require.True(t, h.failed == 0 || b.Found != nil || b.SetAsideRuns().Started > 0)
 		}
 	})
 }
@@ -68,7 +68,7 @@ func TestNoRetryDropsAFailingProcess(t *testing.T) {
 func TestAPatternThatMatchesOnlyTheParentOfASubtestHasNoRun(t *testing.T) {
 	var r Result
 	r.Ran, r.Records.Entries = true, []records.Entry{{Kind: records.Subtest}}
-	for output, want := range map[string]Obstacle{"": NoObstacle, "testing: warning: no tests to run\n": NoRun} {
+	for output, want := range map[string]Obstacle{"": NoObstacle, "testing: warning: no tests to run\n": CannotStart} {
 		r.Output = []byte(output)
 		require.Equal(t, want, Test{Name: "TestA/b/c"}.judgeFirst(r, nil).Obstacle)
 	}

@@ -32,7 +32,7 @@ type Obstacle int
 // The obstacles.
 const (
 	NoObstacle      Obstacle = iota
-	NoRun                    // the test's process or cluster cannot be started, or the test has no such subtest
+	CannotStart              // the test's process or cluster cannot be started, or the test has no such subtest
 	TooSlow                  // a run has not ended within the limit
 	Skips                    // the test skips itself
 	Differs                  // two runs with the same choices differ in their verdicts, or in an exact trace
@@ -99,10 +99,10 @@ type Baseline struct {
 
 	Failure *explore.Failure `json:"-"` // the failure of the first run, or nil
 
-	sockets bool          // the test listens or dials, and could do so with real sockets
-	virtual time.Duration // how long a passing run waits; see verdict.OwnDuration
-	runs    baselineRuns
-	ruling  account.Reason // why Judge has set aside the failures of this baseline, or of the one it replaces
+	sockets     bool          // the test listens or dials, and could do so with real sockets
+	virtual     time.Duration // how long a passing run waits; see verdict.OwnDuration
+	runs        baselineRuns
+	asideReason account.Reason // why Judge has set aside the failures of this baseline, or of the one it replaces
 }
 
 // NoReason replaces the reason of a test that skips itself without giving a reason.
@@ -135,7 +135,7 @@ func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Durati
 // examineCounting is like examine, and also counts how the runs have ended.
 func (t Test) examineCounting(ctx context.Context) Baseline {
 	var runs baselineRuns
-	t.saw = func(r Result) { runs = runs.plus(runsOf(r)) }
+	t.onRun = func(r Result) { runs = runs.plus(runsOf(r)) }
 	b := t.examine(ctx)
 	b.runs = runs
 	return b
@@ -144,7 +144,7 @@ func (t Test) examineCounting(ctx context.Context) Baseline {
 // examine returns the baseline for the date and the kind of sockets that t has.
 func (t Test) examine(ctx context.Context) Baseline {
 	// The recorded operations (visits) show whether a deadline can pass. t.With has the test's simulated servers.
-	first, err := t.Run(ctx, Options{visits: t.With == nil})
+	first, err := t.Run(ctx, Options{recordVisits: t.With == nil})
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
 	if b.Obstacle == Writes {
@@ -169,12 +169,12 @@ func (t Test) examine(ctx context.Context) Baseline {
 	t.Inexact = b.Inexact
 	switch {
 	case err != nil && t.IsHalted() && first.Failure != nil: // This run, or a concurrent one, has not cleaned up.
-		b.Found = t.found(first, explore.Choices{})
+		b.Found = t.asFound(first, explore.Choices{})
 		return b
 	case sourcetree.Refused(second.Refused):
 		return b.obstructed(SometimesWrites, "in some runs, "+second.Refused.Error())
 	case err != nil:
-		return b.obstructed(NoRun, err.Error())
+		return b.obstructed(CannotStart, err.Error())
 	case second.TimedOut:
 		return b.obstructed(TooSlow, tooSlow(t.Timeout))
 	case b.Diverges && !b.Inexact || !second.Failure.Same(first.Failure):
@@ -186,11 +186,11 @@ func (t Test) examine(ctx context.Context) Baseline {
 	}
 	if passed, ok := t.findPassing(ctx, first, max(t.Timeout, minOtherTime)); ok {
 		b = b.measured(passed)
-		b.Found, b.Alone, b.EndsAll, b.Left = t.found(first, explore.Choices{}), false, false, nil
+		b.Found, b.Alone, b.EndsAll, b.Left = t.asFound(first, explore.Choices{}), false, false, nil
 		return b
 	}
-	if first.declined != "" {
-		return b.obstructed(Writes, "it needs a hard link to "+first.declined+", by which it could change that file; "+
+	if first.refusedLink != "" {
+		return b.obstructed(Writes, "it needs a hard link to "+first.refusedLink+", by which it could change that file; "+
 			"let it copy the file, or "+sourcetree.InPlaceAdvice)
 	}
 	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)
@@ -201,7 +201,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	b := Baseline{
 		Notes: r.Notes, Took: r.Took, Assertions: r.Assertions, OwnCluster: r.OwnCluster, Remedy: t.Remedy(r),
 		Servers: len(r.Guests) > 0, Warnings: gotest.WarningsOf(r.Guests),
-		Start: startOf(r), UsesEthernet: r.UsesEthernet, Begins: t.begins, ReadsClock: r.ReadsClock,
+		Start: startOf(r), UsesEthernet: r.UsesEthernet, Begins: t.clockStart, ReadsClock: r.ReadsClock,
 		Cluster: r.OwnCluster || t.With != nil && len(t.With.Disturb) > 0, Failure: r.Failure,
 	}
 	b.Warnings = append(b.Warnings, r.PollingWarnings()...)
@@ -222,16 +222,16 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 	case sourcetree.Refused(r.Refused):
 		return b.obstructed(Writes, r.Refused.Error())
 	case r.Refused != nil:
-		return b.obstructed(NoRun, r.Refused.Error()+"; leave it out with --skip")
+		return b.obstructed(CannotStart, r.Refused.Error()+"; leave it out with --skip")
 	case err != nil:
-		return b.obstructed(NoRun, err.Error())
+		return b.obstructed(CannotStart, err.Error())
 	case r.TimedOut:
 		return b.obstructed(TooSlow, tooSlow(t.Timeout))
 	case f != nil && (r.OwnCluster || f.Invariant || verdict.SymptomOf(f) == verdict.DataRace):
-		b.Found = t.found(r, explore.Choices{})
+		b.Found = t.asFound(r, explore.Choices{})
 	case f != nil:
 	case !r.Ran:
-		return b.obstructed(NoRun, "there is no such test")
+		return b.obstructed(CannotStart, "there is no such test")
 	case skips >= 0 && !r.hasUnskipped(top):
 		if selectsSubtests || !t.mayNotSkip(r, b) {
 			return b.obstructed(Skips, r.Skipped[skips].Reason)
@@ -239,7 +239,7 @@ func (t Test) judgeFirst(r Result, err error) Baseline {
 		b.Problem = cmp.Or(r.Skipped[skips].Reason, NoReason)
 	// A program of ops.Check is not a subtest.
 	case selectsSubtests && (!hasSubtests || r.lacksNested(below)) && !r.PlaysPrograms:
-		return b.obstructed(NoRun, noSubtest(below))
+		return b.obstructed(CannotStart, noSubtest(below))
 	}
 	return b
 }
@@ -262,9 +262,9 @@ func (r Result) concurrent() bool {
 	return r.Records.Uses.Has(shm.UsesGoroutines) || deadline.Possible(r.Result)
 }
 
-// Alone reports whether a run has only one possible schedule: its subtests ran one after another, and it had no other
-// goroutine or process, not even during package initialization.
-func (r Result) Alone() bool {
+// HasOneSchedule reports whether a run has only one possible schedule: its subtests ran one after another, and it had
+// no other goroutine or process, not even during package initialization.
+func (r Result) HasOneSchedule() bool {
 	return !r.concurrent() && !r.Records.Uses.Has(shm.UsesParallel|shm.UsesStartGoroutines|shm.UsesProcess)
 }
 
@@ -285,7 +285,7 @@ func (b Baseline) obstructed(o Obstacle, problem string) Baseline {
 // measured returns the baseline with the figures of a run that has reached its end.
 func (b Baseline) measured(r Result) Baseline {
 	b.Points, b.Steps, b.EndsAll, b.Left = r.Points, max(r.Steps, 1), r.Left == 0, r.LeftAt
-	b.Alone, b.virtual = r.Alone(), verdict.OwnDuration(r.Result)
+	b.Alone, b.virtual = r.HasOneSchedule(), verdict.OwnDuration(r.Result)
 	if !b.Inexact {
 		b.Hash = r.Hash
 	}
@@ -314,7 +314,7 @@ func (t Test) Confirm(ctx context.Context, choices explore.Choices) (_ *explore.
 	case err != nil, r.TimedOut:
 		return nil, false
 	case r.Failure != nil:
-		return t.found(r, choices), false
+		return t.asFound(r, choices), false
 	default:
 		return nil, r.Aside == "" // Aside is the reason for which the run is set aside
 	}
@@ -322,11 +322,11 @@ func (t Test) Confirm(ctx context.Context, choices explore.Choices) (_ *explore.
 
 // Trace runs the test with some choices, and records its operations in Result.Visits.
 func (t Test) Trace(ctx context.Context, choices explore.Choices) (Result, error) {
-	return t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil), visits: true})
+	return t.Run(ctx, Options{Chooser: choice.NewReplayer(choices, nil), recordVisits: true})
 }
 
-// found converts a failing run with given choices to the form in which a search reports the run of a seed.
-func (t Test) found(r Result, choices explore.Choices) *explore.Found {
+// asFound converts a failing run with given choices to the form in which a search reports the run of a seed.
+func (t Test) asFound(r Result, choices explore.Choices) *explore.Found {
 	outcome := t.outcome(r, false)
 	file := explore.NewFile(t.ScenarioName(), explore.Random.Name, 0, outcome, choices)
 	return &explore.Found{Times: 1, Outcome: outcome, File: file}
@@ -380,7 +380,7 @@ func (b Baseline) maxSteps() uint64 {
 func (b Baseline) Configure(t Test) Test {
 	t.Timeout, t.Points, t.MaxSteps = max(minTimeout, 40*b.Took), b.Points, b.maxSteps()
 	t.EndsAll, t.Programs, t.Cluster, t.servers = b.EndsAll, b.Programs, b.Cluster, b.Servers
-	t.start, t.Inexact, t.realSockets, t.begins = b.Start, b.Inexact, b.RealSockets, b.Begins
+	t.start, t.Inexact, t.realSockets, t.clockStart = b.Start, b.Inexact, b.RealSockets, b.Begins
 	// The virtual clock of an inexact test may run on while the test waits for something real.
 	if b.virtual <= GoTestTimeout && !b.Inexact {
 		t.maxVirtual = GoTestTimeout

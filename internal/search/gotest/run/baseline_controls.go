@@ -13,8 +13,8 @@ import (
 func (b Baseline) Judge(f account.Facts, run func(account.Control) account.Outcome) (_ Baseline, stands bool) {
 	reason := account.Decide(f, run)
 	if reason != "" {
-		b = b.Plus(account.OfAside(reason, b.runs.failed).WithKey(b.runs.key))
-		b.runs.failed, b.ruling = 0, reason
+		b = b.Plus(account.OfSetAside(reason, b.runs.failed).WithKey(b.runs.key))
+		b.runs.failed, b.asideReason = 0, reason
 	}
 	return b, reason == ""
 }
@@ -57,14 +57,14 @@ func (t Test) replace(
 		return account.GoneIf(isBetter && (control.Obstacle == NoObstacle || control.Obstacle == Skips))
 	})
 	if !isBetter {
-		return own.And(control)
+		return own.WithRunsOf(control)
 	}
 	// The control run also explains the runs that were stopped at their time limit, so the longest time that such a run
 	// has used (stoppedUse) counts as the time of a run that has ended (endedUse).
 	if !stands {
-		own.runs.endedUse, control.ruling = own.runs.stoppedUse, own.ruling
+		own.runs.endedUse, control.asideReason = own.runs.stoppedUse, own.asideReason
 	}
-	return control.And(own)
+	return control.WithRunsOf(own)
 }
 
 // RunUnchanged makes the control run account.Unchanged for a test that has failed without delays.
@@ -80,7 +80,7 @@ func (t Test) RunUnchanged(ctx context.Context) account.Outcome {
 // would not help a test that starts no child processes and has tried to reach an outside server.
 func (b Baseline) mayNeedRealSockets() bool {
 	switch outside, _ := SplitNotes(b.Notes); {
-	case !b.sockets || b.Obstacle == NoRun:
+	case !b.sockets || b.Obstacle == CannotStart:
 		return false
 	case b.Children:
 		return b.Obstacle != NoObstacle || len(b.Notes)+len(b.Skipped) > 0
@@ -106,11 +106,11 @@ func (b Baseline) improves(inMemory Baseline) bool {
 // may be valid for only an hour. A test with installed servers keeps the date for which their data was prepared.
 func (t Test) withPresentDate(ctx context.Context, before *explore.Failure) (Test, account.Outcome) {
 	dated := t
-	dated.begins = time.Now().UTC().Truncate(time.Second).Add(time.Second)
+	dated.clockStart = time.Now().UTC().Truncate(time.Second).Add(time.Second)
 	if t.With == nil {
 		if r, err := dated.Run(ctx, Options{}); err == nil && !t.Same(r.Failure, before) {
 			return dated, account.Gone
 		}
 	}
-	return t, account.Stands
+	return t, account.StillFails
 }

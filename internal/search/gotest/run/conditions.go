@@ -82,15 +82,15 @@ func distance(variant int, limit time.Duration) time.Duration {
 // installed servers begins at the usual time, for which their data was prepared: a key that was set to expire in an
 // hour must still be there.
 func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, splits [shm.SplitGroups]uint8) {
-	if t.model.precedesThird() || t.Traits.UsualConditions {
+	if t.model.isFirstOrSecond() || t.Traits.UsualConditions {
 		return 0, splits
 	}
-	if !t.begins.IsZero() {
-		shift = t.begins.Sub(time.Unix(0, shm.Epoch))
+	if !t.clockStart.IsZero() {
+		shift = t.clockStart.Sub(time.Unix(0, shm.Epoch))
 	} else if t.With == nil && !t.servers { // neither servers on localhost nor installed servers on nodes
 		shift = chooseClockShift(chooser)
 	}
-	return shift, chooseSplits(chooser)
+	return shift, chooseTCPSplits(chooser)
 }
 
 // chooseClockShift returns the value of overlay.Run.ClockShift.
@@ -106,8 +106,8 @@ func chooseClockShift(chooser choice.Chooser) time.Duration {
 // splitWeights are chosen so that one run in three splits its TCP writes.
 var splitWeights = []uint32{2, 1}
 
-// chooseSplits returns the value of overlay.Run.Splits.
-func chooseSplits(chooser choice.Chooser) (splits [shm.SplitGroups]uint8) {
+// chooseTCPSplits returns the value of overlay.Run.Splits.
+func chooseTCPSplits(chooser choice.Chooser) (splits [shm.SplitGroups]uint8) {
 	stream := choice.NewStream(choice.Config, shortReadsStream)
 	if stream.Ask(chooser, len(splitWeights), splitWeights) == 0 {
 		return splits

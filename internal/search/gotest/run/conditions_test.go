@@ -15,7 +15,7 @@ import (
 // changed.
 func TestDefaultChoicesHaveUsualConditions(t *testing.T) {
 	require.Zero(t, chooseClockShift(choice.NewReplayer(nil, nil)))
-	require.Zero(t, chooseSplits(choice.NewReplayer(nil, nil)))
+	require.Zero(t, chooseTCPSplits(choice.NewReplayer(nil, nil)))
 }
 
 // Failure files store the choices, so these times must not change.
@@ -42,7 +42,7 @@ func TestRunsBeginOnOneDateAndOftenNearMidnight(t *testing.T) {
 		case at < time.Hour:
 			firstHour++
 		}
-		if chooseSplits(choice.NewSeeded(seed))[0] != 0 {
+		if chooseTCPSplits(choice.NewSeeded(seed))[0] != 0 {
 			split++
 		}
 	}
@@ -66,7 +66,7 @@ func TestAReportHasOnlyTheConditionsThatItsFailureNeeds(t *testing.T) {
 	} {
 		require.Equal(t, c.want, neededConditions(both, choices, func(fewer explore.Choices) bool {
 			chooser := choice.NewReplayer(fewer, nil)
-			return c.fails(chooseClockShift(chooser) != 0, chooseSplits(chooser)[0] != 0)
+			return c.fails(chooseClockShift(chooser) != 0, chooseTCPSplits(chooser)[0] != 0)
 		}), name)
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // This file gathers the facts of a failing run, and makes the control runs that account.Judge asks for. The outcome of
-// a control run is account.Stands if it has the failure, too, and account.Gone if it does not.
+// a control run is account.StillFails if it has the failure, too, and account.Gone if it does not.
 
 // trial is one process that was started for a run, with all that is needed to repeat it.
 type trial struct {
@@ -31,7 +31,7 @@ type trial struct {
 
 func (t trial) hasFailed() bool { return t.err == nil && t.Failure != nil }
 
-func (t trial) setAside(reason account.Reason) { *t.aside = t.aside.Plus(t.asAside(reason)) }
+func (t trial) setAside(reason account.Reason) { *t.aside = t.aside.Plus(t.accountAsSetAside(reason)) }
 
 // runWithControls runs the process, and then its control runs. A control run replaces a run that is set aside, and
 // may have a failure of its own. Each kind of control run is made at most once.
@@ -42,14 +42,14 @@ func (t trial) runWithControls() trial {
 		switch ruling := account.Judge(t.facts(), results); {
 		case ruling.Next != "":
 			replacement, results[ruling.Next] = t.runControl(ruling.Next)
-			if results[ruling.Next] == account.Stands {
+			if results[ruling.Next] == account.StillFails {
 				t = replacement
 			}
 		case ruling.Reason != "":
 			t.setAside(ruling.Reason)
 			t = replacement
 			for control := range results {
-				results[control] = account.Stands
+				results[control] = account.StillFails
 			}
 		default:
 			if results[account.EarlyTimeout] == account.Gone && classOf(t.Result) == deadline.LostSlot {
@@ -101,7 +101,7 @@ func (t trial) judgeForSearch() trial {
 	if !t.options.isSearched {
 		return t
 	}
-	if aside, ok := t.withOldWait(); ok {
+	if aside, ok := t.setAsideOldTimeout(); ok {
 		return aside
 	}
 	var facts account.Facts
@@ -136,7 +136,7 @@ func (t trial) outcomeOf(c trial) account.Outcome {
 	case c.err != nil && t.ctx.Err() == nil:
 		return account.Unclear
 	case c.err != nil, t.Failure.Same(c.Failure): // An interrupted run is counted as interrupted elsewhere.
-		return account.Stands
+		return account.StillFails
 	}
 	return account.Gone
 }
@@ -153,7 +153,7 @@ func (t trial) awaitTimers() (trial, account.Outcome) {
 	case c.Passed && c.Left < t.Left: // Left counts the leftover goroutines.
 		return c, account.GoneIf(c.Failure == nil)
 	}
-	return t, account.Stands
+	return t, account.StillFails
 }
 
 // failsAfterShortWorkload reports whether a test may have failed only because its workload was cut short, for example
@@ -195,7 +195,7 @@ func (t trial) withMoreSequentialRuns() (trial, account.Outcome) {
 		return c, account.Gone
 	}
 	t.test.hasWrongResult.Store(true)
-	return t, account.Stands
+	return t, account.StillFails
 }
 
 // timeout returns how the failure is related to a delay that lasted until a timer fired. deadline.Taken reports whether
@@ -222,7 +222,7 @@ func (t trial) timeout() account.Timeout {
 func (t trial) withEarlyTimeout() (trial, account.Outcome) {
 	delays, ok := deadline.Control(t.Result.Result)
 	if !ok {
-		return t, account.Stands
+		return t, account.StillFails
 	}
 	early := t
 	early.process.DelaySeed, early.process.Delays, early.process.Strategy.Deadline = 0, delays, 0

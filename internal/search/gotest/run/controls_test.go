@@ -113,7 +113,7 @@ func TestFailureInAStoppedRunServerStaysInDoubt(t *testing.T) {
 	}
 }
 
-// Examine makes the baseline runs of a test. account.OfAside returns the account of runs that were set aside for a
+// Examine makes the baseline runs of a test. account.OfSetAside returns the account of runs that were set aside for a
 // reason.
 func TestFailureWithOnlyOneKindOfSocketsIsSetAsideWithItsReason(t *testing.T) {
 	for failsWithReal, want := range map[bool]account.Reason{
@@ -128,7 +128,7 @@ func TestFailureWithOnlyOneKindOfSocketsIsSetAsideWithItsReason(t *testing.T) {
 		}}
 		b := Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Hour)
 		require.Equal(t, NoObstacle, b.Obstacle)
-		require.Equal(t, account.OfAside(want, max(b.Aside().Started, 1)).WithKey(b.runs.key), b.Aside())
+		require.Equal(t, account.OfSetAside(want, max(b.SetAsideRuns().Started, 1)).WithKey(b.runs.key), b.SetAsideRuns())
 	}
 }
 
@@ -144,9 +144,9 @@ func TestFailureAfterALongDelayIsSetAsideOnlyIfItNeedsThatDelay(t *testing.T) {
 			return r, nil
 		}}}
 		// NearReplay is the reason for a failure of a schedule that is only similar to the replayed schedule.
-		want := account.OfAside(account.NearReplay, 1)
+		want := account.OfSetAside(account.NearReplay, 1)
 		if needsIt {
-			want = account.OfAside(account.Reason(account.LongDelay), 1)
+			want = account.OfSetAside(account.Reason(account.LongDelay), 1)
 		}
 		replay, aside := test.ReplayBody(t.Context(), choices)
 		require.NotNil(t, replay(choice.NewReplayer(choices, nil), false).Failure)
@@ -166,7 +166,7 @@ func TestAReplayThatSkipsItsTestIsSetAside(t *testing.T) {
 	replay, aside := Test{Name: "TestX", Harness: h}.ReplayBody(t.Context(), nil)
 	replay(choice.NewReplayer(nil, nil), false)
 	replay(choice.NewSeeded(1), false)
-	require.Equal(t, account.OfAside(account.Skipped, 1), *aside)
+	require.Equal(t, account.OfSetAside(account.Skipped, 1), *aside)
 }
 
 func TestAReplayThatFailsAfterARealWaitIsNoPass(t *testing.T) {
@@ -176,7 +176,7 @@ func TestAReplayThatFailsAfterARealWaitIsNoPass(t *testing.T) {
 	}}
 	replay, aside := Test{Name: "TestX", Harness: h}.ReplayBody(t.Context(), nil)
 	require.Nil(t, replay(choice.NewReplayer(nil, nil), false).Failure)
-	require.Equal(t, account.OfAside(account.Unconfirmed, 1), *aside)
+	require.Equal(t, account.OfSetAside(account.Unconfirmed, 1), *aside)
 }
 
 func TestFailingBaselineTriesAllSchedulesOnABusyMachine(t *testing.T) {

@@ -35,7 +35,7 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 			r.useUserPaths(view)
 		}
 		if err == nil && !r.Passed {
-			r.declined = view.Writes.Record().Declined
+			r.refusedLink = view.Writes.Record().Declined
 		}
 		return sourcetree.Ending{
 			HasCleanedUp: r.hasCleanedUp() || err != nil && !r.Ran && r.Nodes == 0,

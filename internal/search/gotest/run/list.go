@@ -78,7 +78,7 @@ func (GoTest) List(ctx context.Context, t Test, pattern string) ([]string, error
 	case err != nil:
 		return nil, err
 	// RunUnchanged repeats the run as a control.
-	case len(listed) > 0 && r.Failure != nil && t.RunUnchanged(ctx) != account.Stands:
+	case len(listed) > 0 && r.Failure != nil && t.RunUnchanged(ctx) != account.StillFails:
 		return nil, fmt.Errorf("its TestMain has failed once, but not again:\n%s", gotest.Clip(output, 20))
 	case len(listed) > 0: // If TestMain fails after every listing, the runs of the tests will report that.
 		return gotest.Select(pattern, append(listed, examples...)), nil

@@ -33,9 +33,9 @@ func modelOf(file explore.File) model {
 	return model{lacks: settings.UsualFeatures &^ c.Features}
 }
 
-// precedesThird reports whether m is the first or the second model. In these models, runs did not vary their conditions
-// (see conditions.go), and the keys of failures were derived from the output of tests.
-func (m model) precedesThird() bool { return m == firstModel || m == secondModel }
+// isFirstOrSecond reports whether m is the first or the second model. In these models, runs did not vary their
+// conditions (see conditions.go), and the keys of failures were derived from the output of tests.
+func (m model) isFirstOrSecond() bool { return m == firstModel || m == secondModel }
 
 // guestModel is the version of the simulation of installed servers. Files without this version were recorded when those
 // servers had other timings and no disks. Their choices may no longer lead to their failures, so a replay that passes
@@ -44,12 +44,12 @@ const guestModel = 2
 
 // settings returns the settings that a failure file needs to repeat a run of the test with the given guests.
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
-	c := settings.Config{With: t.With.document(t.Package)}
+	c := settings.Config{With: t.With.failureFileEntry(t.Package)}
 	if t.Traits.Recorded != nil { // returns what a file of windtunnel races needs to run its test again
 		c.Races = t.Traits.Recorded(t)
 	}
 	c.Features = settings.UsualFeatures&^t.model.lacks | t.Features
-	c.Inexact, c.RealSockets, c.Begins = t.Inexact, t.realSockets, t.begins
+	c.Inexact, c.RealSockets, c.Begins = t.Inexact, t.realSockets, t.clockStart
 	if t.model != firstModel {
 		c.MachineModel = cmp.Or(t.model.version, lastModel)
 	}

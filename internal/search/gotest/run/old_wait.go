@@ -8,10 +8,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// withOldWait handles a failure that may only come from a delay that outlasts an old wait: a timeout that the test
-// already had before a fix. It sets the run aside if Test.OutlastsOldWait selects it, and if a control run passes in
-// which the delays let no timer fire. ok is false if the failure still counts.
-func (t trial) withOldWait() (_ trial, ok bool) {
+// setAsideOldTimeout handles a failure that may only come from a delay that outlasts an old wait: a timeout that the
+// test already had before a fix. It sets the run aside if Test.OutlastsOldWait selects it, and if a control run passes
+// in which the delays let no timer fire. ok is false if the failure still counts.
+func (t trial) setAsideOldTimeout() (_ trial, ok bool) {
 	// A delay at point 0 is at the start of a goroutine. A Yield lasts only until no other goroutine can run.
 	letsTimersFire := func(d overlay.Taken) bool { return d.Point != 0 && d.Kind > overlay.Yield }
 	if t.test.OutlastsOldWait == nil || t.Nodes > 0 || t.PlaysPrograms || t.Failure.Blocked ||
@@ -23,7 +23,7 @@ func (t trial) withOldWait() (_ trial, ok bool) {
 	logged.process.Describe, logged.process.Operations, logged.process.Module = true, true, ""
 	logged, outcome := logged.rerun()
 	mayLackWaits := len(logged.Operations) >= shm.MaxOperations
-	if outcome != account.Stands || !logged.hasFailed() || mayLackWaits || !t.test.OutlastsOldWait(logged.Result) {
+	if outcome != account.StillFails || !logged.hasFailed() || mayLackWaits || !t.test.OutlastsOldWait(logged.Result) {
 		return t, false
 	}
 	control := t

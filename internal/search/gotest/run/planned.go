@@ -30,7 +30,7 @@ func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Diverge
 		if r.Took == 0 {
 			r = made
 		} else if made.Failure != nil && r.Failure == nil {
-			r.Replaced = r.Replaced.Plus(made.asAside(made.whyUnrepeated()))
+			r.Replaced = r.Replaced.Plus(made.accountAsSetAside(made.whyUnrepeated()))
 		} else if made.Replaced.Doubts() != "" && r.Replaced.Doubts() == "" {
 			r.Replaced = r.Replaced.Plus(made.Replaced)
 		}
@@ -88,9 +88,9 @@ func (p *Planned) applyTo(o Options, onChoice func(choice.Choice, int)) Options 
 	// The nodes of a cluster have many points, and recording them is costly. So a run of a cluster records them only if
 	// the planner may add delays to it: if it has no random delays (Quiet) and no aimed faults. A Final plan never
 	// needs them, because the planner learns nothing from its run.
-	o.visits = !o.Describe && !plan.Final() && (!p.Test.Cluster || plan.Quiet && len(plan.Aims) == 0)
-	if !plan.Blind() || plan.Seed != p.Seed {
-		o.Chooser, o.schedule, o.mutated = plannedChooser{plan, onChoice}, scheduleOf(plan), !plan.Blind()
+	o.recordVisits = !o.Describe && !plan.Final() && (!p.Test.Cluster || plan.Quiet && len(plan.Aims) == 0)
+	if !plan.IsSeedOnly() || plan.Seed != p.Seed {
+		o.Chooser, o.schedule, o.mutated = plannedChooser{plan, onChoice}, scheduleOf(plan), !plan.IsSeedOnly()
 		o.Describe, o.targets = o.Describe || plan.NeedsEvents(), plan.Targets
 	}
 	return o

@@ -7,9 +7,9 @@ import "github.com/windtunnel/windtunnel/internal/abi/program"
 // executes only this program, once.
 
 const (
-	programsOfRun = 8  // A run of the search executes this many programs.
-	runsOfProgram = 15 // runs of each program
-	runsOfTry     = 40 // runs of each program that a Play names
+	programsPerRun = 8  // A run of the search executes this many programs.
+	runsPerProgram = 15 // runs of each program
+	runsPerPlayed  = 40 // runs of each program that a Play names
 )
 
 // Play selects which programs a run executes, and how.
@@ -29,9 +29,9 @@ func (t Test) work(seed uint64, play Play) program.Work {
 	w := program.Work{Seeded: true, Seed: seed}
 	switch {
 	case play.Test != "":
-		w.Test, w.Programs, w.Runs, w.Specify = play.Test, play.Programs, runsOfTry, play.Specify
+		w.Test, w.Programs, w.Runs, w.Specify = play.Test, play.Programs, runsPerPlayed, play.Specify
 	case t.Programs: // the test generates programs
-		w.Count, w.Runs = programsOfRun, runsOfProgram
+		w.Count, w.Runs = programsPerRun, runsPerProgram
 	}
 	if play.rareControl {
 		w.Only = program.WrongResult // ignore findings of other kinds

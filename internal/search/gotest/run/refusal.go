@@ -27,7 +27,7 @@ func (t Test) writerIn(log records.Log) sourcetree.Writer {
 		name, ok := gotest.Below(t.Package.Module, f.File)
 		return ok && !strings.HasPrefix(name, "vendor/")
 	}
-	inAnyModule := func(f records.Frame) bool { return !t.Package.Standard(f.File) }
+	inAnyModule := func(f records.Frame) bool { return !t.Package.IsStandardFile(f.File) }
 	for _, isWanted := range []func(records.Frame) bool{inModule, inAnyModule} {
 		for _, entry := range log.All(records.Refused) {
 			if at := slices.IndexFunc(entry.Stack, isWanted); at >= 0 {
@@ -71,10 +71,10 @@ func (t trial) afterRefusal(refusal error) trial {
 // withOtherSchedules completes the baseline of a test whose first run has had a refused write. If another schedule does
 // not attempt the write, the write may be a symptom of a bug, so the test cannot just be left out.
 func (t Test) withOtherSchedules(ctx context.Context, b Baseline, first Result) Baseline {
-	if first.Alone() {
+	if first.HasOneSchedule() {
 		return b
 	}
-	t.Points, t.MaxSteps, t.saw = first.Points, SpareSteps+100*first.Steps, nil
+	t.Points, t.MaxSteps, t.onRun = first.Points, SpareSteps+100*first.Steps, nil
 	for i, used := 0, time.Duration(0); i < otherSchedules && used < max(t.Timeout, minOtherTime); i++ {
 		r, err := t.Run(ctx, Options{Chooser: choice.NewSeeded(explore.SeedAt(1, i))})
 		used += r.Used()
@@ -83,7 +83,7 @@ func (t Test) withOtherSchedules(ctx context.Context, b Baseline, first Result) 
 		case err != nil, r.TimedOut:
 			return b
 		case first.Failure != nil && r.Failure == nil:
-			b.Found = t.found(first, explore.Choices{})
+			b.Found = t.asFound(first, explore.Choices{})
 			return b.obstructed(NoObstacle, "")
 		default:
 			return b.obstructed(SometimesWrites, "under some schedules, "+b.Problem)

@@ -29,14 +29,14 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 		t.Programs, t.Cluster, t.servers = probe.PlaysPrograms, probe.OwnCluster, len(probe.Guests) > 0
 		// Keep the recorded date for the simulated clock, unless that date makes the test fail in another way, as it
 		// may after a certificate was renewed.
-		if !t.begins.IsZero() && probe.Failure != nil && !StoredIn(t.Package, file).Is(probe.Failure) {
+		if !t.clockStart.IsZero() && probe.Failure != nil && !StoredIn(t.Package, file).Is(probe.Failure) {
 			// Decide makes control runs, and returns why the failure is set aside, or "" if it counts.
 			probe.Aside = account.Decide(account.Facts{SimulatedDate: true}, func(account.Control) (o account.Outcome) {
 				t, o = t.withPresentDate(ctx, probe.Failure)
 				return o
 			})
 		}
-		t.probed = t.besideReplay(probe)
+		t.trialAccount = t.failedProcesses(probe)
 	}
 	if t.Programs {
 		t.MaxSteps = maxProgramSteps
@@ -62,7 +62,7 @@ func (t Test) asRecorded(file explore.File) Test {
 	// machine.
 	t.Profile = Profile{
 		Timeout: maxReplay, EndsAll: symptom == verdict.Leak, MaxSteps: SpareSteps + 100*file.Steps,
-		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets, begins: config.Begins,
+		model: modelOf(file), Inexact: config.Inexact, realSockets: config.RealSockets, clockStart: config.Begins,
 		Races: config.Races,
 	}
 	if symptom == verdict.TimesOut {
@@ -123,5 +123,5 @@ func (t Test) PreviousKeys(
 // HasGuessedKey reports whether a failure file was written by a version that derived keys from the output of tests. The
 // same failure may have another key now.
 func HasGuessedKey(file explore.File) bool {
-	return modelOf(file).precedesThird() && !file.Failure.Invariant
+	return modelOf(file).isFirstOrSecond() && !file.Failure.Invariant
 }

@@ -35,13 +35,13 @@ type Options struct {
 	schedule *choice.Schedule // replaces the schedule of the Chooser
 	targets  []shm.Target     // the source lines at which the run draws random delays
 	// The plan modifies an earlier run, so no random delays of the kind "until a timer fires" are added.
-	mutated    bool
-	isSearched bool            // whether this is a run of Scenario or Planned
-	visits     bool            // The run records the points that goroutines pass, for the planner.
-	fullLength bool            // Workloads last for their longest time.
-	twin       bool            // The run uses a separate run server, to check that the start is deterministic.
-	prepare    func(*exec.Cmd) // see overlay.Run
-	debugger   nodes.Debugger  // see nodes.Run
+	mutated      bool
+	isSearched   bool            // whether this is a run of Scenario or Planned
+	recordVisits bool            // The run records the points that goroutines pass, for the planner.
+	fullLength   bool            // Workloads last for their longest time.
+	twin         bool            // The run uses a separate run server, to check that the start is deterministic.
+	prepare      func(*exec.Cmd) // see overlay.Run
+	debugger     nodes.Debugger  // see nodes.Run
 
 	task *control.SharedTask // If task is set, the run only computes a result that other runs share.
 }
@@ -64,7 +64,7 @@ type Result struct {
 	Replaced account.Account
 
 	failsAfterRefusal bool   // The test has failed after a write of it was refused.
-	declined          string // the first protected file to which a hard link has failed
+	refusedLink       string // the first protected file to which a hard link has failed
 
 	short bool     // whether the last workload was shortened, and has passed
 	specs int      // the number of selected specs of Ginkgo
@@ -142,8 +142,8 @@ func (t Test) Run(ctx context.Context, o Options) (Result, error) {
 	if r.Failure == nil && r.Aside == "" {
 		r.Aside = r.whyNoPass()
 	}
-	if t.saw != nil {
-		t.saw(r)
+	if t.onRun != nil {
+		t.onRun(r)
 	}
 	if last.err == nil && r.Internal != nil {
 		r.Failure = nil
@@ -164,8 +164,8 @@ func (r *Result) countSpecs(test string) {
 	}
 }
 
-// seeds is the number of different seeds for the random numbers of the program.
-const seeds = 1 << 31
+// seedCount is the number of different seeds for the random numbers of the program.
+const seedCount = 1 << 31
 
 // scheduled returns the schedule of a run.
 func (o Options) scheduled() choice.Schedule {
@@ -211,7 +211,7 @@ func (t Test) process(o Options) overlay.Run {
 	if !o.mutated {
 		p.Strategy.Deadline = t.deadlineFrequency(schedule.Seed)
 	}
-	if o.visits || p.Strategy.Deadline != 0 || slices.ContainsFunc(p.Delays, isDeadline) ||
+	if o.recordVisits || p.Strategy.Deadline != 0 || slices.ContainsFunc(p.Delays, isDeadline) ||
 		slices.ContainsFunc(p.Targets, drawsDeadline) { // trial.timeout needs the visits.
 		p.Module = t.Package.Module
 	}

@@ -97,7 +97,7 @@ func (t Test) body(ctx context.Context, planned *Planned, saw func(Result)) expl
 		}
 		r, err := t.Run(ctx, o)
 		saw(r)
-		if errors.Is(err, nodes.ErrHorizon) {
+		if errors.Is(err, nodes.ErrVirtualTimeLimit) {
 			return explore.Outcome{}
 		}
 		if err != nil {

@@ -14,9 +14,9 @@ import (
 // This file keeps the secrets of a command line out of reports. Failure files and printed commands have
 // ${secrets.NAME} in their place, which stands for an environment variable.
 
-// public returns the settings w (the servers, setup command and environment that the flags give a test) without their
-// secrets, and the environment variables that hold those secrets.
-func (w With) public() (With, *redact.Variables) {
+// withoutSecrets returns the settings w (the servers, setup command and environment that the flags give a test) without
+// their secrets, and the environment variables that hold those secrets.
+func (w With) withoutSecrets() (With, *redact.Variables) {
 	const minUnique = 12 // A shorter value, as in DESKTOP_SESSION=ubuntu, may have other meanings.
 	v := &redact.Variables{Lookup: os.LookupEnv}
 	for _, variable := range os.Environ() { // The shell may have put such a value on the command line.
@@ -59,13 +59,13 @@ func (w With) HasSetupOf(other With) bool { return expand(w.Setup) == expand(oth
 
 // PublicArgs returns the arguments of a test or a service without their secrets.
 func (w With) PublicArgs(args []string) []string {
-	_, v := w.public()
+	_, v := w.withoutSecrets()
 	return v.ReplaceInArguments(args)
 }
 
 // SecretNames returns the variables that a replay needs for w and for the arguments of its test or service.
 func (w With) SecretNames(args []string) (names []string) {
-	public, v := w.public()
+	public, v := w.withoutSecrets()
 	for _, variable := range public.Env {
 		if !strings.Contains(variable, "=") {
 			names = append(names, variable)
@@ -82,7 +82,7 @@ func (w With) Secrets(args []string) *redact.Secrets {
 	if !w.IsSet() && len(names) == 0 {
 		return nil
 	}
-	_, v := w.public()
+	_, v := w.withoutSecrets()
 	v.ReplaceInArguments(args)
 	secrets := v.Secrets()
 	for _, name := range names {

@@ -24,7 +24,7 @@ func (t Test) StartService(ctx context.Context, p overlay.Run, o Options, servic
 func (w With) ServiceServers() (all []journey.Server, err error) {
 	servers, err := w.servers()
 	if unknown, ok := errors.AsType[unknownServerError](err); ok {
-		return nil, errors.New("--with: " + unknown.offering(sqliteScheme+"FILE"))
+		return nil, errors.New("--with: " + unknown.withAllowedValues(sqliteScheme+"FILE"))
 	} else if err != nil {
 		return nil, err
 	}

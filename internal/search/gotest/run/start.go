@@ -60,8 +60,8 @@ func startOf(r Result) Start {
 	}
 }
 
-// OwnEvery returns n such that one in n of the later seeds of a search has its own start.
-func (s Start) OwnEvery() uint32 {
+// SeedsPerOwnStart returns n such that one in n of the later seeds of a search has its own start.
+func (s Start) SeedsPerOwnStart() uint32 {
 	switch {
 	case !s.Shareable:
 		return 1
@@ -75,7 +75,7 @@ func (s Start) OwnEvery() uint32 {
 
 // chooseSeed returns the seed of the random numbers of the program.
 func chooseSeed(chooser choice.Chooser) uint64 {
-	return uint64(choice.NewStream(choice.Seed, programStream).Ask(chooser, seeds, nil))
+	return uint64(choice.NewStream(choice.Seed, programStream).Ask(chooser, seedCount, nil))
 }
 
 // chooseCommonStart reports whether a run has the common start. It never has on an earlier version of the simulated
@@ -86,7 +86,7 @@ func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	}
 	weights := []uint32{1, 0} // The weights do not affect a replay, which gets its recorded answer.
 	if t.CommonStarts {
-		weights[1] = t.start.OwnEvery() - 1
+		weights[1] = t.start.SeedsPerOwnStart() - 1
 	}
 	return choice.NewStream(choice.Config, commonStartStream).Ask(chooser, len(weights), weights) == 1
 }

@@ -90,7 +90,7 @@ func checkGenerated(t *testing.T, p gotest.Package) {
 			if seed%23 >= 3 {
 				test.Name = fmt.Sprintf("TestGenerated3/^%d$", seed%23-3)
 			}
-			process := test.process(Options{Chooser: choice.NewSeeded(seed), visits: seed%3 > 0})
+			process := test.process(Options{Chooser: choice.NewSeeded(seed), recordVisits: seed%3 > 0})
 			process.Sharing.NewProcess = true
 			want := startProcess(t, process)
 			if seed%4 == 0 { // as in shrinking
@@ -116,7 +116,8 @@ func checkArguments(t *testing.T, p gotest.Package) {
 	require.Nil(t, runSeed(t, searched(t, p, "TestArguments"), 1).Failure)
 }
 
-// checkAlone checks which tests count as having only one schedule (Result.Alone), and which count as concurrent.
+// checkAlone checks which tests count as having only one schedule (Result.HasOneSchedule), and which count as
+// concurrent.
 func checkAlone(t *testing.T, p gotest.Package) {
 	for name, want := range map[string][2]bool{
 		"TestTable": {true, false}, "TestOneParallel": {true, false}, "TestTwoParallel": {false, false},
@@ -129,7 +130,7 @@ func checkAlone(t *testing.T, p gotest.Package) {
 		r, err := test.Trace(t.Context(), nil)
 		require.NoError(t, err)
 		r.Records.Uses &^= shm.UsesStartGoroutines
-		require.Equal(t, want, [2]bool{r.Alone(), b.Concurrent}, name)
+		require.Equal(t, want, [2]bool{r.HasOneSchedule(), b.Concurrent}, name)
 	}
 }
 

@@ -57,5 +57,5 @@ func TestInitializationWithRandomNumbersVariesMoreOften(t *testing.T) {
 		}
 	}
 	require.InDelta(t, 200, own, 40)
-	require.EqualValues(t, ownStartEvery, Start{Shareable: true, Random: true, Costly: true}.OwnEvery())
+	require.EqualValues(t, ownStartEvery, Start{Shareable: true, Random: true, Costly: true}.SeedsPerOwnStart())
 }

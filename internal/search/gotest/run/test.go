@@ -64,8 +64,8 @@ type Test struct {
 	RunServers   *runserver.Pool  // If it is nil, each run is a new process.
 	CommonStarts bool             // most seeds share one package initialization; see start.go
 
-	saw    func(Result)    // called with each run; nil if runs may be concurrent
-	probed account.Account // the account of the trial run of ForReplay; see ReplayBody
+	onRun        func(Result)    // called with each run; nil if runs may be concurrent
+	trialAccount account.Account // the account of the trial run of ForReplay; see ReplayBody
 
 	noOtherSchedules bool // a failing baseline is not tried under other schedules; see Reexamine
 }
@@ -92,7 +92,7 @@ type Profile struct {
 	realSockets bool            // see overlay.Run.RealSockets
 	storedRace  *verdict.Stored // the data race of the replayed file, or nil
 	servers     bool            // some of the test's nodes run installed servers
-	begins      time.Time       // see Baseline.Begins
+	clockStart  time.Time       // see Baseline.Begins
 	model       model           // the version of the simulated machine
 	start       Start           // what the baseline shows about package initialization and TestMain
 	// hasWrongResult says that a control run has confirmed a wrong result. All copies of a test with Programs share

@@ -117,8 +117,8 @@ func checkVerdicts(t *testing.T, p gotest.Package) {
 func checkBaselines(t *testing.T, p gotest.Package) {
 	examine := func(test string) Baseline { return Test{Package: p, Name: test}.Examine(t.Context(), time.Minute) }
 	for test, want := range map[string]Obstacle{
-		"TestPrintsAndPasses": NoObstacle, "TestSkips": Skips, "TestHelper": AlwaysFails, "TestAbsent": NoRun,
-		"TestOneSubtestSkips/b": NoObstacle, "TestOneSubtestSkips/c": NoRun,
+		"TestPrintsAndPasses": NoObstacle, "TestSkips": Skips, "TestHelper": AlwaysFails, "TestAbsent": CannotStart,
+		"TestOneSubtestSkips/b": NoObstacle, "TestOneSubtestSkips/c": CannotStart,
 	} {
 		require.Equal(t, want, examine(test).Obstacle, test)
 	}

@@ -154,11 +154,11 @@ func (w With) servers() ([]nodes.LocalServer, error) {
 // unknownServerError says why a value of --with names no server.
 type unknownServerError string
 
-func (e unknownServerError) Error() string { return e.offering(dockerServer) }
+func (e unknownServerError) Error() string { return e.withAllowedValues(dockerServer) }
 
-// offering returns the message with the allowed values. own is the allowed value that depends on the command, such as
-// "docker" for windtunnel test.
-func (e unknownServerError) offering(own string) string {
+// withAllowedValues returns the message with the allowed values. own is the allowed value that depends on the command,
+// such as "docker" for windtunnel test.
+func (e unknownServerError) withAllowedValues(own string) string {
 	return string(e) + ": use postgres, mysql, redis, " + own +
 		", or a URL such as postgres://USER@localhost:PORT/DATABASE"
 }
@@ -268,7 +268,7 @@ func (w With) Flags() string {
 			}
 		}
 	}
-	w, _ = w.public()
+	w, _ = w.withoutSecrets()
 	add("with", w.Servers...)
 	add("env", w.Env...)
 	add("setup", w.Setup)
@@ -276,8 +276,8 @@ func (w With) Flags() string {
 	return text.String()
 }
 
-// WithOf returns the servers with which a failure was recorded. If it had none, w.IsSet is false.
-func WithOf(file explore.File) (w With, err error) {
+// RecordedServers returns the servers with which a failure was recorded. If it had none, w.IsSet is false.
+func RecordedServers(file explore.File) (w With, err error) {
 	if stored := settings.Read(file.Config).With; stored != "" {
 		if err := settings.Decode(stored, &w); err != nil {
 			return With{}, fmt.Errorf(`its setting "with" is damaged: %w`, err)

@@ -81,12 +81,12 @@ func (l *Localhost) Disturbed(faults []string) *Localhost {
 	return &other
 }
 
-// document returns what the failure file of a test in a package says about its servers.
-func (l *Localhost) document(p gotest.Package) settings.Document {
+// failureFileEntry returns what the failure file of a test in a package says about its servers.
+func (l *Localhost) failureFileEntry(p gotest.Package) settings.Document {
 	if l == nil {
 		return ""
 	}
-	w, _ := l.public()
+	w, _ := l.withoutSecrets()
 	w.Folder = ""
 	if relative, err := filepath.Rel(p.Folder, l.Folder); err == nil && w.Setup != "" && !p.Cached {
 		w.Folder = filepath.ToSlash(relative)

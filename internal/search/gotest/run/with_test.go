@@ -80,15 +80,15 @@ func TestFailureFilesKeepServerFlagsButNoSecrets(t *testing.T) {
 	}}
 	const kept = `{"servers":["postgres://ann@localhost/shop","postgres://localhost"],"env":["TOKEN","A=b c"],` +
 		`"setup":"make db","folder":"..","disturb":["cuts","pauses"]}`
-	require.EqualValues(t, kept, l.document(gotest.Package{Folder: "/module/store"}))
+	require.EqualValues(t, kept, l.failureFileEntry(gotest.Package{Folder: "/module/store"}))
 
-	read, err := WithOf(explore.File{Config: map[string]string{"with": kept}})
+	read, err := RecordedServers(explore.File{Config: map[string]string{"with": kept}})
 	require.NoError(t, err)
 	require.Equal(t, " --with=postgres://ann@localhost/shop --with=postgres://localhost --env=TOKEN --env='A=b c'"+
 		" --setup='make db' --disturb=cuts,pauses", read.Flags())
 	require.Equal(t, read.Flags(), l.Flags())
 
-	_, err = WithOf(explore.File{Config: map[string]string{"with": "{"}})
+	_, err = RecordedServers(explore.File{Config: map[string]string{"with": "{"}})
 	require.ErrorContains(t, err, "damaged")
 }
 

@@ -64,7 +64,7 @@ func (r *reach) gaps() (a account.Account) {
 		switch {
 		case r.has(records.Reached, e.Name):
 		case e.Kind == records.Panicked:
-			a = a.Plus(account.OfAside(account.AlwaysPanics, 1))
+			a = a.Plus(account.OfSetAside(account.AlwaysPanics, 1))
 		default:
 			a.AddGap(e.Name, e.Text)
 		}
@@ -76,7 +76,7 @@ func (r *reach) gaps() (a account.Account) {
 // enumerate.go) and its campaign of random runs. unseeded has the failures of the baseline and the enumeration.
 func (r *roster) accountOf(report *Report, unseeded []explore.Found) account.Account {
 	test, passed := r.tests[report.Scenario], r.passed[report.Scenario]
-	a := report.account.Plus(r.examined[report.Scenario].Aside())
+	a := report.account.Plus(r.baselineOf[report.Scenario].SetAsideRuns())
 	a = a.Plus(account.Account{Started: passed + len(unseeded), Passed: passed})
 	for _, found := range unseeded {
 		countFailed(&a, test, found.Outcome.Failure, 1)
@@ -98,7 +98,7 @@ func (e *Engine) countFailures(report *Report) {
 			report.account.SetAside(account.NotRepeated, found.Times)
 			report.account = report.account.WithKey(found.Outcome.Failure.Key)
 		// A part is a subtest that the splitter has added to the search as a separate test.
-		case e.splitter.judge(test, found) == onlyAlone:
+		case e.splitter.judge(test, found) == failsOnlyAlone:
 			part := e.splitter.parts[report.Scenario]
 			report.account.SetAside(part.whyUnconfirmed(found), found.Times)
 		default:
@@ -123,8 +123,8 @@ func (r Result) Account() (sum account.Account) {
 // inDoubt reports whether the test has no failure that counts, but runs that may be failures.
 func (s Searchable) inDoubt() bool { return s.Account.Failed == 0 && s.Account.Doubts() != "" }
 
-// noVerdict prints why a test has no verdict, with the key of a failure that does not count.
-func (r *roster) noVerdict(test Searchable) {
+// printNoVerdict prints why a test has no verdict, with the key of a failure that does not count.
+func (r *roster) printNoVerdict(test Searchable) {
 	r.undecided++
 	switch {
 	case r.undecided <= maxExcluded:
@@ -134,11 +134,11 @@ func (r *roster) noVerdict(test Searchable) {
 	}
 }
 
-// nameDoubts calls noVerdict if some runs of a test may be failures, and none is certain. The test may stand for a
-// group of tests that run in one process.
-func (r *roster) nameDoubts(test run.Test, a account.Account) {
+// reportIfUndecided calls printNoVerdict if some runs of a test may be failures, and none is certain. The test may
+// stand for a group of tests that run in one process.
+func (r *roster) reportIfUndecided(test run.Test, a account.Account) {
 	if s := (Searchable{Package: test.Package.Path, Test: test.Name, Reason: a.Doubts(), Account: a}); s.inDoubt() {
-		r.noVerdict(s)
+		r.printNoVerdict(s)
 	}
 }
 

@@ -78,7 +78,7 @@ func TestEveryRunOfASearchIsCounted(t *testing.T) {
 		report := campaign.Explore(t.Context(), []Searched{{Test: test, Alone: true}})[0]
 		e.countFailures(&report)
 		e.roster.account(&report, nil)
-		result, had := Result{Tests: e.roster.accounted}, map[string]int{}
+		result, had := Result{Tests: e.roster.outcomes}, map[string]int{}
 		for _, end := range ends {
 			had[end]++
 		}
@@ -95,18 +95,18 @@ func TestEveryRunOfASearchIsCounted(t *testing.T) {
 }
 
 func TestVerdictOfRequestGroupsFollowsFromHowTheirRunsEnded(t *testing.T) {
-	passed, unjudged := account.Account{Started: 6, Passed: 6}, account.OfAside(account.Inconclusive, 6)
+	passed, unjudged := account.Account{Started: 6, Passed: 6}, account.OfSetAside(account.Inconclusive, 6)
 	for want, accounts := range map[string][]account.Account{
 		"no failures":         {passed, unjudged},
 		"nothing was checked": {unjudged, unjudged},
-		"cannot tell":         {passed, account.OfAside(account.Unconfirmed, 1)},
+		"cannot tell":         {passed, account.OfSetAside(account.Unconfirmed, 1)},
 	} {
 		var out strings.Builder
 		e := New(t.Context(), Config{Out: &out})
 		e.env.traits.Accounts = func([]Searchable) []account.Account { return accounts }
-		e.roster.accounted = []Searchable{{Test: "a", Orders: Orders{Count: 6}}, {Test: "b", Orders: Orders{Count: 6}}}
+		e.roster.outcomes = []Searchable{{Test: "a", Orders: Orders{Count: 6}}, {Test: "b", Orders: Orders{Count: 6}}}
 		e.roster.addSuiteAccounts()
-		e.result.Tests = e.roster.accounted
+		e.result.Tests = e.roster.outcomes
 		require.Equal(t, want == "no failures", e.printVerdict() == nil, want)
 		require.Contains(t, out.String(), want)
 	}
@@ -136,9 +136,9 @@ func TestFailureIsBlamedOnOtherTestsOnlyIfItRecursBesideThem(t *testing.T) {
 			other.began = c.ended.Add(time.Second)
 		}
 		c.baseline = new(c.test.Examine(t.Context(), time.Hour))
-		b := (&env{ctx: t.Context(), Config: Config{Out: io.Discard}}).withoutOthers(c, []*candidate{c, other})
-		require.Len(t, b.Aside().Aside, 1)
-		return b.Aside().Aside[0].Reason
+		b := (&env{ctx: t.Context(), Config: Config{Out: io.Discard}}).recheckAlone(c, []*candidate{c, other})
+		require.Len(t, b.SetAsideRuns().Aside, 1)
+		return b.SetAsideRuns().Aside[0].Reason
 	}
 	require.Equal(t, account.NotRepeated, outcome(true, "crash", "crash", "pass"))
 	require.EqualValues(t, account.OnlyTogether, outcome(true, "crash", "pass", "pass", "pass", "pass", "crash"))

@@ -44,14 +44,14 @@ func groupsAround(test member, before, after []member) (groups [][]string) {
 func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 	began := time.Now()
 	var groups []*candidate
-	for _, c := range only(tests, func(c *candidate) bool { return !s.watch.isSettled(c.test) }) {
-		groups = append(groups, s.groupsBeside(c, s.left()/time.Duration(3*len(tests)), &n)...)
+	for _, c := range filterTests(tests, func(c *candidate) bool { return !s.watch.isSettled(c.test) }) {
+		groups = append(groups, s.groupsBeside(c, s.timeLeft()/time.Duration(3*len(tests)), &n)...)
 	}
-	// A test is settled once its flaky failure has been reproduced, which ends its search. splitter.owner returns the
-	// test that a group belongs to, which is its last member.
+	// A test is settled once its flaky failure has been reproduced, which ends its search. splitter.owningScenario
+	// returns the test that a group belongs to, which is its last member.
 	settle := func(scenario string, found explore.Found) {
 		if group := s.roster.tests[scenario]; found.Diverged == nil && !s.isOfNeighbor(group, found) {
-			s.watch.settle(s.splitter.owner(scenario), findingOf(group, found.Outcome.Failure, nil))
+			s.watch.settle(s.splitter.owningScenario(scenario), findingOf(group, found.Outcome.Failure, nil))
 		}
 	}
 	campaign := Campaign{Seeds: s.env.Seeds, Settled: s.watch.isSettled, NewFailure: settle}
@@ -75,13 +75,13 @@ func (s *scheduler) searchBeside(tests []*candidate) (n neighborhood) {
 // isOfNeighbor reports whether a failure of a group is known to belong to a member other than the last, which is the
 // wanted test. That is so if a check of such a member fails, or if the failure also occurs without the last member.
 func (s *scheduler) isOfNeighbor(group run.Test, found explore.Found) bool {
-	cause, members := found.Outcome.Failure, gotest.Neighbors(group.Name)
+	cause, members := found.Outcome.Failure, gotest.GroupMembers(group.Name)
 	if cause.Blocked { // A blocked run is killed, so its delays are not known.
 		return false
 	}
 	r, err := group.Run(s.env.ctx, run.Options{Chooser: choice.NewReplayer(found.File.Choices, nil)})
 	if failed, ok := r.Records.First(records.Failed); ok && err == nil {
-		return slices.Contains(members[:len(members)-1], topOf(failed.Name))
+		return slices.Contains(members[:len(members)-1], rootTest(failed.Name))
 	}
 	group.Name = gotest.GroupOf(members[:len(members)-1]...)
 	again := group.Try(s.env.ctx, found.File.Choices)
@@ -124,10 +124,10 @@ func (s *scheduler) groupsBeside(c *candidate, limit time.Duration, n *neighborh
 	}
 	self := member{c.test.Name, c.baseline.Concurrent, c.baseline.Parallel}
 	for _, group := range groupsAround(self, members[:at], members[at+1:]) {
-		g := &candidate{test: c.test, tookBefore: took}
+		g := &candidate{test: c.test, knownRunTime: took}
 		g.test.Name = gotest.GroupOf(group...)
 		for _, name := range group[:len(group)-1] {
-			g.tookBefore += others[slices.Index(names, name)].Took
+			g.knownRunTime += others[slices.Index(names, name)].Took
 		}
 		groups = append(groups, g)
 	}

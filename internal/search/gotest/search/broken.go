@@ -12,10 +12,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// reportBroken accounts for the tests that have failed in every run. Their control run is plain go test, which needs
-// another build of all dependencies, so it comes after the search. A test needs no control run if failsPlainly reports
-// that the search's plain run has had the same failure. That failure is then a finding, and the test is returned.
-func (r *roster) reportBroken(failsPlainly func(run.Test, *explore.Failure) bool) (failed []*candidate) {
+// reportAlwaysFailing accounts for the tests that have failed in every run. Their control run is plain go test, which
+// needs another build of all dependencies, so it comes after the search. A test needs no control run if failsPlainly
+// reports that the search's plain run has had the same failure. That failure is then a finding, and the test is
+// returned.
+func (r *roster) reportAlwaysFailing(failsPlainly func(run.Test, *explore.Failure) bool) (failed []*candidate) {
 	for _, c := range r.broken {
 		test, b := c.baseline.Configure(c.test), *c.baseline
 		isPrivate := test.Tree().DescribePrivate(test.Package, test.Name) != ""
@@ -28,7 +29,7 @@ func (r *roster) reportBroken(failsPlainly func(run.Test, *explore.Failure) bool
 			continue
 		}
 		b.Obstacle = run.NoObstacle
-		r.tests[test.ScenarioName()], r.examined[test.ScenarioName()] = test, b
+		r.tests[test.ScenarioName()], r.baselineOf[test.ScenarioName()] = test, b
 		r.admitWithoutRuns(test)
 		failed = append(failed, &candidate{test: test, baseline: &b})
 	}
@@ -43,7 +44,7 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 		return b
 	}
 	// Wanted is set under --flaky. Divisible says that the test has subtests which can be searched one by one.
-	b, remark, plain := r.tryPlainly(test, b, r.env.Wanted != nil && test.Name == topOf(test.Name) && !b.Divisible)
+	b, remark, plain := r.runPlainControl(test, b, r.env.Wanted != nil && test.Name == rootTest(test.Name) && !b.Divisible)
 	if wantsOutside(b) {
 		b, _ = b.Judge(account.Facts{Doubt: account.AfterRefusal}, nil)
 		remark += "; to get a verdict without it, use --skip"
@@ -69,7 +70,7 @@ const maxPlain = 10
 // servers of --with (test.With).
 func (r *roster) canTryPlainly(test run.Test, b run.Baseline) bool {
 	return r.env.traits.Generator == nil && !wantsOutside(b) && test.With == nil && !b.UsesEthernet &&
-		r.triedPlainly < maxPlain
+		r.plainRunFailures < maxPlain
 }
 
 // wantsOutside reports whether a test has tried to reach something that the sandbox blocks; Remedy then names the
@@ -80,9 +81,9 @@ func wantsOutside(b run.Baseline) bool {
 	return len(outside) > 0 || b.Remedy != ""
 }
 
-// tryPlainly runs plain go test as the control for a test that fails in every simulated run. If the test fails there
-// too, and isFinding is set, Baseline.Found is set to the failure. remark says what the control runs have shown.
-func (r *roster) tryPlainly(
+// runPlainControl runs plain go test as the control for a test that fails in every simulated run. If the test fails
+// there too, and isFinding is set, Baseline.Found is set to the failure. remark says what the control runs have shown.
+func (r *roster) runPlainControl(
 	test run.Test, b run.Baseline, isFinding bool,
 ) (_ run.Baseline, remark string, plain settings.Rate) {
 	// Simulated says that plain go test can be tried, and Persistent that every run so far has failed. stands says that
@@ -122,7 +123,7 @@ func (r *roster) tryPlainly(
 // runPlainly returns how often a test fails with plain go test, or a rate without runs if that is not known. If the
 // test fails in every run by itself, it is tried again after the tests that precede it, as go test would run it.
 func (r *roster) runPlainly(test run.Test, b run.Baseline) settings.Rate {
-	defer r.env.sayProgress(func() string { return "trying " + test.Name + " with plain go test" })()
+	defer r.env.logProgress(func() string { return "trying " + test.Name + " with plain go test" })()
 	x := r.build.explainer()
 	control := explain.PlainControl{Test: test, Failure: b.Failure, Builds: &r.plainBuilds, Folder: r.build.Folder}
 	rate, err := x.RunPlainly(r.env.ctx, control)
@@ -131,7 +132,7 @@ func (r *roster) runPlainly(test run.Test, b run.Baseline) settings.Rate {
 		rate, err = x.RunPlainly(r.env.ctx, control)
 	}
 	if err != nil || rate.Failed > 0 {
-		r.triedPlainly++
+		r.plainRunFailures++
 	}
 	if err != nil {
 		return settings.Rate{}

@@ -5,10 +5,10 @@ import "time"
 // This file divides Config.For between planning the tests, searching them and reporting their failures. It applies to a
 // Suite that sets Build.Began, as the suite of windtunnel races does.
 
-// chargePlan returns how much of Config.For counts as used up when the search begins. The suite's planning of its tests
-// cannot be cut short, because all shards need the same plan. So the planning counts for at most half of the time, and
-// the search keeps the rest.
-func (s *scheduler) chargePlan() time.Duration {
+// planningCharge returns how much of Config.For counts as used up when the search begins. The suite's planning of its
+// tests cannot be cut short, because all shards need the same plan. So the planning counts for at most half of the
+// time, and the search keeps the rest.
+func (s *scheduler) planningCharge() time.Duration {
 	if s.build.Began.IsZero() {
 		return 0
 	}

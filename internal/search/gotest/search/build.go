@@ -74,7 +74,7 @@ func (b *Build) PrepareOverlay(folder string) (modules []string, err error) {
 	if b.cache, err = usercache.Folder(); err != nil {
 		return nil, err
 	}
-	defer b.SayBuilding()()
+	defer b.PrintBuildProgress()()
 	if b.Overlay, err = prepare.Overlay(b.env.ctx, folder); err != nil {
 		return nil, err
 	}
@@ -141,7 +141,7 @@ func (b *Build) build(patterns []string) error {
 		return err
 	}
 	patterns = gotest.InWorkspace(WorkingFolder(), modules, patterns)
-	if err := b.addDrafts(patterns); err != nil {
+	if err := b.addGeneratedTests(patterns); err != nil {
 		return err
 	}
 	return b.Compile(patterns)
@@ -175,7 +175,7 @@ func (b *Build) compile(packages []gotest.Package, folder string, flags []string
 	if err != nil {
 		return err
 	}
-	defer b.SayBuilding()()
+	defer b.PrintBuildProgress()()
 	var batch *binaries.Batch
 	if !b.env.Debug {
 		flags = slices.Concat(flags, gotest.NoDebugInfo(o.Toolchain))
@@ -208,14 +208,14 @@ func (b *Build) testBinaries() (paths []string) {
 	return paths
 }
 
-// SayBuilding prints progress lines during a long build, until stop is called.
-func (b *Build) SayBuilding() (stop func()) {
-	return b.env.sayProgress(func() string { return "compiling" + firstBuild })
+// PrintBuildProgress prints progress lines during a long build, until stop is called.
+func (b *Build) PrintBuildProgress() (stop func()) {
+	return b.env.logProgress(func() string { return "compiling" + firstBuildHint })
 }
 
 // sayProgram prints that a program is built for a node, until done is called.
 func (b *Build) sayProgram(program string) (done func(error)) {
-	started, stop := time.Now(), b.SayBuilding()
+	started, stop := time.Now(), b.PrintBuildProgress()
 	return func(err error) {
 		stop()
 		if err == nil {
@@ -224,7 +224,7 @@ func (b *Build) sayProgram(program string) (done func(error)) {
 	}
 }
 
-const firstBuild = "; the first time, that includes all dependencies and takes a minute or more"
+const firstBuildHint = "; the first time, that includes all dependencies and takes a minute or more"
 
 // flags returns the flags of go test for the build.
 func (t Config) flags() []string { return gotool.Build{Tags: t.Tags, Race: t.Race}.Flags() }
@@ -377,7 +377,7 @@ func (b *Build) prepareServers() (err error) {
 // PrepareRecordedServers prepares the servers of a failure in a package. Flags override the recorded servers, but not
 // their faults. A failure file may come from an untrusted machine, so a setup command runs only if a flag names it.
 func (b *Build) PrepareRecordedServers(file explore.File, p gotest.Package) error {
-	recorded, err := run.WithOf(file)
+	recorded, err := run.RecordedServers(file)
 	if err != nil {
 		return err
 	}
@@ -405,7 +405,7 @@ func (e untrustedSetup) Error() string {
 		"  windtunnel test --replay " + textfmt.ShellQuote(e.file) + e.flags
 }
 
-// ErrorIn adds the path of a failure file to an error of Engine.Recorded.
+// ErrorIn adds the path of a failure file to an error of Engine.BuildRecorded.
 func ErrorIn(path string, err error) error {
 	if untrusted, ok := errors.AsType[untrustedSetup](err); ok {
 		return untrustedSetup{path, untrusted.flags}

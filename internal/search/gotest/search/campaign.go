@@ -107,7 +107,7 @@ func (k *Knowledge) Novelty() (sum planner.Novelty) {
 
 // Explore searches some tests for the time For, and returns their reports.
 func (s Campaign) Explore(ctx context.Context, tests []Searched) []Report {
-	shared := s.open()
+	shared := s.newSharing()
 	shared.add(tests)
 	shared.explore(ctx, s.For, focus{})
 	return shared.finish(ctx)
@@ -117,7 +117,7 @@ func (s Campaign) Explore(ctx context.Context, tests []Searched) []Report {
 // continues.
 func (s *sharing) explore(ctx context.Context, limit time.Duration, f focus) {
 	total := limit * time.Duration(s.Parallel)
-	s.until, s.share, s.focus, s.turns.current = time.Now().Add(limit), divide(s.tests, total), f, nil
+	s.until, s.share, s.focus, s.turns.current = time.Now().Add(limit), divideTime(s.tests, total), f, nil
 	inParallel(s.Parallel, s.Parallel, func(int) {
 		for test, ran := s.choose(ctx); test >= 0; test, ran = s.choose(ctx) {
 			s.run(ctx, test, ran)
@@ -172,11 +172,11 @@ type sharing struct {
 	calls      sync.Mutex // serializes Each and NewFailure
 
 	mu    *sync.Mutex
-	ended *sync.Cond  // signalled when a run has ended
-	turns turns       // lets the packages take turns
-	done  bool        // Campaign.Until has returned true.
-	tests []contender // what decides each test's share of the runs
-	seen  []seen      // the results, by the same index as tests
+	ended *sync.Cond    // signalled when a run has ended
+	turns turns         // lets the packages take turns
+	done  bool          // Campaign.Until has returned true.
+	tests []contender   // what decides each test's share of the runs
+	seen  []testResults // the results, by the same index as tests
 
 	refunded   time.Duration // the total time by which the search was extended for runs that exceeded their slices
 	refundedAt time.Time     // the time of the latest refund
@@ -184,8 +184,8 @@ type sharing struct {
 	longestOf  string        // the scenario of that run
 }
 
-// seen collects the results of the runs of one test.
-type seen struct {
+// testResults collects the results of the runs of one test.
+type testResults struct {
 	test     run.Test
 	planner  *planner.Planner
 	early    []uint64        // the seeds of Campaign.OwnStarts
@@ -226,8 +226,8 @@ const maxFailures = 100
 // maxOrders bounds seen.orders. An order that no longer fits counts as new each time that it occurs.
 const maxOrders = 1 << 14
 
-// open returns the campaign without any test.
-func (s Campaign) open() *sharing {
+// newSharing returns the campaign without any test.
+func (s Campaign) newSharing() *sharing {
 	s.Parallel, s.Tally = cmp.Or(s.Parallel, runtime.GOMAXPROCS(0)), cmp.Or(s.Tally, &assertions.Tally{})
 	s.Knowledge = cmp.Or(s.Knowledge, &Knowledge{})
 	return &sharing{Campaign: s, mu: &s.Knowledge.mu, ended: sync.NewCond(&s.Knowledge.mu)}
@@ -255,7 +255,7 @@ func (s *sharing) add(tests []Searched) {
 			OnlyBlind: t.Programs || test.Alone && !s.Busy && !s.LongDelays,
 			// Bursts allows runs with many aimed delays. t.With is nil unless the test has servers on localhost.
 			Bursts: !t.Cluster && t.With == nil, Module: t.Package.Module, Folder: t.Package.Folder,
-			Group: gotest.Neighbors(t.Name) != nil,
+			Group: gotest.GroupMembers(t.Name) != nil,
 		})
 		known.guides[t.ScenarioName()] = g
 		weight := 1
@@ -267,11 +267,11 @@ func (s *sharing) add(tests []Searched) {
 		}
 		s.tests = append(s.tests, contender{
 			Progress: test.Before, alone: test.Alone && !s.Exhaustive, took: test.Took, weight: weight,
-			capped: test.orders.All, most: test.orders.RunsLeft, part: test.part, onlyEarlier: test.Before.Runs > 0,
+			capped: test.orders.All, most: test.orders.RunsLeft, isSubtest: test.part, onlyEarlier: test.Before.Runs > 0,
 			hasFailed: test.failed,
 		})
 		report := explore.Report{Scenario: t.ScenarioName(), Base: s.Base, Strategy: explore.Random.Name}
-		s.seen = append(s.seen, seen{
+		s.seen = append(s.seen, testResults{
 			test: t, planner: g, orders: map[uint64]int{}, report: report, earlier: test.Before.Runs,
 			refused: slices.Clip(test.notes),
 		})
@@ -311,14 +311,14 @@ func (s *sharing) ready() (chosen int, wait bool) {
 		if chosen < 0 || !s.isOver(chosen) {
 			return chosen, wait
 		}
-		s.tests[chosen].over = true
+		s.tests[chosen].isDone = true
 	}
 }
 
 // maxSkippedRuns is the number of runs after which the search of a test ends if no run has passed.
 const maxSkippedRuns = 2 * enoughRuns
 
-// isOver reports whether the search of a test should end, as contender.over records.
+// isOver reports whether the search of a test should end, as contender.isDone records.
 func (s *sharing) isOver(test int) bool {
 	begun, seen := s.tests[test].begun, &s.seen[test]
 	return seen.closed || seen.test.IsHalted() ||
@@ -347,7 +347,7 @@ func (s *sharing) begin(test int) run.Planned {
 func (s *sharing) run(ctx context.Context, test int, ran run.Planned) {
 	began := time.Now()
 	r, diverged := ran.Make(ctx)
-	fresh := s.saw(ctx, test, ran, r, diverged)
+	fresh := s.recordRun(ctx, test, ran, r, diverged)
 	if fresh != nil && s.NewFailure != nil {
 		fresh.first = ran.Record(ctx)
 		fresh.first.Times = 1
@@ -364,7 +364,7 @@ func (s *sharing) run(ctx context.Context, test int, ran run.Planned) {
 }
 
 // add adds a run to the report. It returns the failure of the run if no earlier run has had it.
-func (s *seen) add(ran run.Planned, diverged *explore.Divergence) *failure {
+func (s *testResults) add(ran run.Planned, diverged *explore.Divergence) *failure {
 	o := ran.Outcome
 	s.report = s.report.And(explore.Report{
 		Runs: 1, Steps: o.Steps, Virtual: o.Virtual, Faults: o.Faults, Unknown: o.Unknown, Diverged: diverged,
@@ -399,8 +399,8 @@ func (s *seen) add(ran run.Planned, diverged *explore.Divergence) *failure {
 	return fresh
 }
 
-// saw notes a run that has ended, and returns its failure if that is new.
-func (s *sharing) saw(
+// recordRun notes a run that has ended, and returns its failure if that is new.
+func (s *sharing) recordRun(
 	ctx context.Context, test int, ran run.Planned, r run.Result, diverged *explore.Divergence,
 ) *failure {
 	t, seen := &s.tests[test], &s.seen[test]
@@ -414,7 +414,7 @@ func (s *sharing) saw(
 	t.Spent += r.Took
 	t.active--
 	t.Runs++
-	t.Interacts, t.hasFailed = t.Interacts || !r.Alone(), t.hasFailed || ran.Outcome.Failure != nil
+	t.Interacts, t.hasFailed = t.Interacts || !r.HasOneSchedule(), t.hasFailed || ran.Outcome.Failure != nil
 	var one account.Account
 	countEnd(&one, ran.Outcome, r, ctx.Err() != nil)
 	seen.account = seen.account.Plus(one).Plus(timeoutGaps(seen.test, r))

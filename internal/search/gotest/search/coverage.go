@@ -33,7 +33,7 @@ func (r Result) Coverage() Coverage {
 		case s.Reason != "":
 			c.Not += s.count()
 		// Orders describes the systematic search of a group of concurrent requests, in windtunnel races.
-		case s.Orders.neverSuffice(), s.lacksAloneRuns, s.inDoubt():
+		case s.Orders.cannotCountAsSearched(), s.hasTooFewSoloRuns, s.inDoubt():
 			c.addHardly(s)
 		case s.Orders.Suffice():
 			c.Searched++

@@ -49,10 +49,10 @@ func (s *scheduler) admitDependent(tests []*candidate) {
 		if stillFails {
 			continue
 		}
-		members := gotest.Neighbors(group.test.Name)
+		members := gotest.GroupMembers(group.test.Name)
 		s.env.printf("%s fails alone, so it is searched after %s\n", c.test.ScenarioName(),
 			strings.Join(members[:len(members)-1], ", "))
-		c.test, c.baseline = group.test, new(group.baseline.And(alone))
+		c.test, c.baseline = group.test, new(group.baseline.WithRunsOf(alone))
 		c.baseline.Divisible = false // The group's subtests cannot be searched one by one.
 		s.roster.broken = slices.Delete(s.roster.broken, at, at+1)
 		s.admit([]*candidate{c})
@@ -66,9 +66,9 @@ const maxNarrowingRuns = 30
 // The group comes with its baseline. The result is nil if there is no such group.
 func (s *scheduler) afterEarlier(c *candidate, tests []*candidate) *candidate {
 	earlier, group := s.roster.earlierTests(c.test, *c.baseline), c.test
-	group.Timeout = minLastLimit
+	group.Timeout = minRunTimeLimit
 	for _, other := range tests {
-		at, b := slices.Index(earlier, lastMember(other.test.Name)), other.baseline
+		at, b := slices.Index(earlier, lastTestOfGroup(other.test.Name)), other.baseline
 		switch {
 		case at < 0 || b == nil || other.test.Package.Path != group.Package.Path:
 		// Leave out a test that cannot be searched, fails by itself, starts a cluster, or uses package sim/ops.

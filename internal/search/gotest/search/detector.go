@@ -79,7 +79,7 @@ func (d *detector) reproduce(p gotest.Package, failures []plainrun.Failure) []ex
 		reports = append(reports, e.roster.reports[i].Report)
 	}
 	// Add the failures that have occurred only when tests ran together in a group.
-	reports, _ = e.withNeighbors(reports)
+	reports, _ = e.addNeighborRuns(reports)
 	for i := range reports {
 		reports[i].Found = slices.DeleteFunc(reports[i].Found, func(found explore.Found) bool {
 			return verdict.SymptomOf(found.Outcome.Failure) != verdict.DataRace ||

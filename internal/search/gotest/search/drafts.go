@@ -11,9 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/opslib"
 )
 
-// addDrafts adds drafts to the overlay. These are the generated tests that `windtunnel ops --write` has written into
-// the packages that match the patterns. It also sets b.Selected to these packages.
-func (b *Build) addDrafts(patterns []string) error {
+// addGeneratedTests adds drafts to the overlay. These are the generated tests that `windtunnel ops --write` has written
+// into the packages that match the patterns. It also sets b.Selected to these packages.
+func (b *Build) addGeneratedTests(patterns []string) error {
 	type listed struct {
 		ImportPath, Dir string
 		IgnoredGoFiles  []string

@@ -108,8 +108,8 @@ type env struct {
 
 func (e *env) printf(format string, args ...any) { fmt.Fprintf(e.Out, format, args...) }
 
-// problem notes and prints errors that make the search fail, although no test has failed. It ignores nil.
-func (e *env) problem(errs ...error) {
+// reportErrors notes and prints errors that make the search fail, although no test has failed. It ignores nil.
+func (e *env) reportErrors(errs ...error) {
 	for _, err := range errs {
 		if err != nil {
 			e.problems = append(e.problems, err)
@@ -163,7 +163,7 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 	tests, failing, samples := map[string]run.Test{}, failingRuns{}, sampledFailures{}
 	e := &Engine{env: env, build: &b, learning: &learning{env: env}, recorder: &recorder{env: env, build: &b}}
 	e.roster = &roster{
-		env: env, build: &b, tests: tests, examined: map[string]run.Baseline{}, orders: map[string]Orders{},
+		env: env, build: &b, tests: tests, baselineOf: map[string]run.Baseline{}, orders: map[string]Orders{},
 		enumerated: map[string][]explore.Found{}, passed: map[string]int{}, selected: map[string][]string{},
 	}
 	withRaces := &detector{env: env, build: &b, engines: map[string]*Engine{}}
@@ -173,7 +173,7 @@ func newEngine(ctx context.Context, config Config, b Build) *Engine {
 	}
 	b.known = &e.replayer.known
 	e.splitter = &splitter{
-		env: env, known: &e.replayer.known, suites: map[string]*divided{}, parts: map[string]*part{},
+		env: env, known: &e.replayer.known, suites: map[string]*splitTest{}, parts: map[string]*part{},
 		causes: map[failureID]string{},
 	}
 	e.scheduler = &scheduler{
@@ -219,7 +219,7 @@ func (e *Engine) Search() (Result, error) {
 	if e.env.traits.AreGoTests {
 		e.env.printAccount(r, printed)
 	}
-	e.list()
+	e.printFailures()
 	r.Other = r.Other.Plus(e.env.printFlakes(r.Plain))
 	if err == nil && !slices.ContainsFunc(r.Findings, explain.Finding.Counts) {
 		err = e.printVerdict()
@@ -227,7 +227,7 @@ func (e *Engine) Search() (Result, error) {
 	if e.env.traits.SuggestsFlags {
 		r.Other = r.Other.Plus(e.env.gaps())
 	}
-	r.Other = r.Other.Plus(e.replayer.omitted)
+	r.Other = r.Other.Plus(e.replayer.notReplayed)
 	if e.env.Recorder != nil {
 		r.Other = r.Other.Plus(e.shardGaps())
 	}
@@ -250,11 +250,11 @@ func (e *Engine) SearchWith(config Config) (Result, error) {
 }
 
 func (e *Engine) finish(err error) (Result, error) {
-	e.result.Tests, e.result.Problems, e.result.Took = e.roster.accounted, e.env.problems, e.scheduler.lasted
+	e.result.Tests, e.result.Problems, e.result.Took = e.roster.outcomes, e.env.problems, e.scheduler.searchTime
 	e.result.setStatuses()
 	e.result.quotesBodies = e.env.traits.QuotesBodies && !e.env.Verbose
 	screen.Status(e.env.Err, "")
-	e.build.reportFiles()
+	e.build.reportWrittenFiles()
 	return e.result, e.build.secrets.Error(errors.Join(err, e.build.programsErr(), e.build.tree.Err()))
 }
 
@@ -302,12 +302,12 @@ func (e *Engine) searchBuilt(replayed []gotest.Package) error {
 	}
 	if err != nil {
 		e.roster.reportSkipped()
-		if errors.Is(err, errNoPackage) && e.roster.excuseSkips() {
+		if errors.Is(err, errNoPackage) && e.roster.skipsAreExcused() {
 			return nil
 		}
 		return err
 	}
-	if err := e.learning.useFolder(all, e.build.counters); err != nil {
+	if err := e.learning.openCorpus(all, e.build.counters); err != nil {
 		return err
 	}
 	e.recorder.recordRemoved(all)
@@ -318,10 +318,10 @@ func (e *Engine) searchBuilt(replayed []gotest.Package) error {
 		e.env.printf("shard %v: %d of %s\n", e.env.Shard, len(own), textfmt.Plural(len(all), e.env.traits.Noun))
 		all = own
 	}
-	e.scheduler.recall()
-	e.replayer.replayKept(replayed, all)
+	e.scheduler.loadProgress()
+	e.replayer.replayFailureFiles(replayed, all)
 	if e.env.SuiteOf != nil && replayed != nil {
-		e.replayer.replayStored(e.build.Selected, all, selected)
+		e.replayer.replayGenerated(e.build.Selected, all, selected)
 	}
 	e.scheduler.searchTests(all)
 	return e.conclude()
@@ -331,8 +331,8 @@ func (e *Engine) searchBuilt(replayed []gotest.Package) error {
 func (e *Engine) conclude() error {
 	e.result.Base = e.env.Base
 	e.env.printf("%s", e.build.localhost.Notices())
-	e.build.reportStarts()
-	for _, c := range e.roster.reportBroken(e.plain.hasFailed) {
+	e.build.reportSlowStarts()
+	for _, c := range e.roster.reportAlwaysFailing(e.plain.hasFailed) {
 		e.scheduler.watch.recordBaseline(c)
 	}
 	var reports []explore.Report
@@ -343,18 +343,18 @@ func (e *Engine) conclude() error {
 		report := e.roster.reports[i].Report
 		reports = append(reports, e.splitter.filter(e.roster.tests[report.Scenario], report))
 	}
-	e.roster.accounted = e.splitter.nest(e.roster.accounted)
-	e.roster.outOfTime(len(e.scheduler.memory) > 0)
+	e.roster.outcomes = e.splitter.nestSubtests(e.roster.outcomes)
+	e.roster.printOutOfTime(len(e.scheduler.earlierProgress) > 0)
 	e.roster.reportSkipped()
 	e.roster.addSuiteAccounts()
-	e.result.Tests = e.roster.accounted
+	e.result.Tests = e.roster.outcomes
 	e.env.printf("%s", e.scheduler.adviseTime(e.result)+e.scheduler.describeOverrun())
 	// Not is the number of tests, or subtests, that were not searched at all.
 	checked, parts := e.result.Coverage(), e.result.subtestCoverage()
 	hasKnown := slices.ContainsFunc(e.replayer.known, func(k *knownFailure) bool { return k.seen != nil })
 	nothing := checked.Not == checked.All() && !hasKnown && e.env.ctx.Err() == nil &&
 		e.env.Shard.Count() == 1 && parts.Not == parts.All()
-	excused := e.roster.excuseSkips()
+	excused := e.roster.skipsAreExcused()
 	if nothing && !excused && !slices.ContainsFunc(reports, func(r explore.Report) bool { return len(r.Found) > 0 }) {
 		if a := e.result.Account(); a.Doubts() != "" && e.env.traits.AreGoTests {
 			e.env.printAccount(e.result, a)
@@ -362,7 +362,7 @@ func (e *Engine) conclude() error {
 		return fmt.Errorf("none of these %ss can be searched", e.env.traits.Noun)
 	}
 	counts, err := e.build.countAssertions(&e.roster.tally)
-	e.env.problem(err)
+	e.env.reportErrors(err)
 	e.result.Assertions = counts
 	summary, others := e.env.Suite.Summarize(reports, counts)
 	e.result.properties = others
@@ -372,13 +372,13 @@ func (e *Engine) conclude() error {
 	e.printCounts()
 	// untouched has the packages that have no folder testdata/failures yet.
 	untouched := slices.DeleteFunc(slices.Clone(e.build.Packages), hasFailuresInTestdata)
-	reports, ofGroups := e.withNeighbors(reports)
+	reports, ofGroups := e.addNeighborRuns(reports)
 	e.result.Findings = e.reducer.reportAll(reports)
 	e.result.Unwritten = e.replayer.unwritten
-	e.result.Other = e.replayer.aside.Plus(ofGroups)
+	e.result.Other = e.replayer.asideRuns.Plus(ofGroups)
 	// With findings, runs that failed on schedules similar to a replayed file count as failed.
 	if len(e.result.Findings) > 0 {
-		e.result.Other = e.result.Other.Confirm(account.NearReplay)
+		e.result.Other = e.result.Other.CountAsFailed(account.NearReplay)
 	}
 	e.plain.finish(&e.result)
 	e.roster.checkTestdata(untouched)
@@ -449,7 +449,7 @@ func (e *Engine) SearchAgain(file explore.File, round Round) (Result, error) {
 	config.WholeSuites = true
 	next := newEngine(e.env.ctx, config, *e.build)
 	next.scheduler.round = round
-	if gotest.Neighbors(name) != nil {
+	if gotest.GroupMembers(name) != nil {
 		next.env.group = name
 	}
 	if round.Planner != nil {

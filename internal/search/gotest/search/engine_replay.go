@@ -36,7 +36,7 @@ func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _
 	if replayed.Verdict == explore.Gone {
 		runs.Passed++
 		// Other has the runs that belong to no test. Unfollowed says that the file no longer fits the code.
-		result.Other, result.Unfollowed = e.replayer.aside, !replayed.Followed()
+		result.Other, result.Unfollowed = e.replayer.asideRuns, !replayed.Followed()
 		for _, line := range result.Other.Lines() {
 			e.env.printf("%s\n", line)
 		}
@@ -45,7 +45,7 @@ func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _
 		}
 		// Other failures do not matter to a replay, but a run that was set aside may have had the replayed failure.
 		// Doubts describes such runs. NearReplay marks the runs that had another failure.
-		if doubts := result.Other.Confirm(account.NearReplay).Doubts(); doubts != "" {
+		if doubts := result.Other.CountAsFailed(account.NearReplay).Doubts(); doubts != "" {
 			return result, fmt.Errorf("the replay has no verdict: %s", doubts)
 		}
 		return result, nil
@@ -64,8 +64,9 @@ func (e *Engine) Replay(kept findings.Kept, dlvFlags []string) (result Result, _
 	return result, err
 }
 
-// Recorded builds the test of a failure file. It returns the test and the file, both prepared by run.Test.ForReplay.
-func (e *Engine) Recorded(file explore.File) (run.Test, explore.File, error) {
+// BuildRecorded builds the test of a failure file. It returns the test and the file, both prepared by
+// run.Test.ForReplay.
+func (e *Engine) BuildRecorded(file explore.File) (run.Test, explore.File, error) {
 	test, err := e.testOf(file)
 	if err == nil {
 		test, file = test.ForReplay(e.env.ctx, file)

@@ -26,7 +26,7 @@ func (s *scheduler) adviseTime(r Result) string {
 	}
 	var needs []time.Duration
 	bound, unknown, cores := "about", 0, cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0))
-	for _, c := range only(s.all, func(c *candidate) bool { return !c.part }) {
+	for _, c := range filterTests(s.all, func(c *candidate) bool { return !c.isSubtest }) {
 		if s.build.tree.IsSerialized(c.test.Package) {
 			cores = 1
 		}
@@ -77,7 +77,7 @@ func enoughTime(needs []time.Duration, unknown, cores int, given time.Duration) 
 	sum += sum / time.Duration(max(len(needs), 1)) * time.Duration(unknown)
 	// About half of a search goes to subtests, to groups of tests that share a process, and to tests that have had
 	// enough runs. A slow test gets only an equal share, unless it needs less than a quarter of what is left; see
-	// searchEnough.
+	// searchToMinimum.
 	shares := time.Duration(min(2*(len(needs)+unknown), 6))
 	enough := max(max(2*sum, shares*longest)/time.Duration(cores), given*3/2)
 	unit := 10 * time.Second

@@ -54,8 +54,8 @@ type Orders struct {
 // Suffice reports whether the orders let a test count as searched, however few random runs it has.
 func (o Orders) Suffice() bool { return o.All && !o.Suspected && o.Unjudged == "" }
 
-// neverSuffice reports whether no number of runs lets the test count as searched.
-func (o Orders) neverSuffice() bool { return o.NeverMet || o.Unjudged != "" }
+// cannotCountAsSearched reports whether no number of runs lets the test count as searched.
+func (o Orders) cannotCountAsSearched() bool { return o.NeverMet || o.Unjudged != "" }
 
 // enumerate runs the systematic search. It returns the tests that still get random runs, beginning with those whose
 // enumeration is incomplete.
@@ -63,7 +63,7 @@ func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 	began := time.Now()
 	var mu sync.Mutex // guards s.roster, which has the results of each test, and s.watch, which prints the progress
 	s.env.Suite.Enumerate(s.env.ctx, tests, Enumeration{
-		Base: s.env.Base, Seeds: s.env.Seeds, Until: began.Add(s.left() * 9 / 10),
+		Base: s.env.Base, Seeds: s.env.Seeds, Until: began.Add(s.timeLeft() * 9 / 10),
 		Parallel:   cmp.Or(s.env.Parallel, runtime.GOMAXPROCS(0)),
 		InParallel: func(count int, do func(int)) { inParallel(s.env.Parallel, count, do) },
 		Report: func(part Enumerated) {
@@ -92,18 +92,18 @@ func (s *scheduler) enumerate(tests []run.Test) []run.Test {
 
 func (s *scheduler) noteEnumerated(part Enumerated) {
 	r, scenario := s.roster, part.Test.ScenarioName()
-	r.noteSeen(part.Test, part.Seen)
+	r.reportBaseline(part.Test, part.Seen)
 	if part.Seen.Took > 0 { // The test may get no baseline of its own.
-		r.examined[scenario] = part.Seen
+		r.baselineOf[scenario] = part.Seen
 	}
 	r.passed[scenario] += part.Passed
 	for range part.Passed {
-		s.watch.saw(explore.Ran{Scenario: scenario})
+		s.watch.recordRun(explore.Ran{Scenario: scenario})
 	}
 	r.tests[scenario], r.orders[scenario] = part.Test, part.Orders
 	s.env.Recorder.SetOrders(scenario, part.Orders.Count)
 	for _, found := range part.Found {
-		s.watch.saw(explore.Ran{Scenario: scenario, Outcome: found.Outcome})
+		s.watch.recordRun(explore.Ran{Scenario: scenario, Outcome: found.Outcome})
 		if !slices.ContainsFunc(r.enumerated[scenario], sameAs(part.Test, found)) {
 			s.watch.newFailure(scenario, found)
 		}

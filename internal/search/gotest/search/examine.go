@@ -21,10 +21,10 @@ type candidate struct {
 	test         run.Test
 	baseline     *run.Baseline // nil until the first run
 	admitted     bool          // the test's baseline is final, and has been accounted for
-	part         bool          // the test is a subtest that is searched apart from its parent test
+	isSubtest    bool          // the test is a subtest that is searched apart from its parent test
 	suspected    bool          // the test has failed in the plain run
 	before       Progress      // how far earlier searches have got with the test
-	tookBefore   time.Duration // the length of a run without delays in earlier searches
+	knownRunTime time.Duration // the length of a run without delays in earlier searches
 	limit        time.Duration // the time limit of the latest run
 	maxLimit     time.Duration // the upper bound of limit; 0: only the time of the search bounds limit
 	began, ended time.Time     // when the latest baseline began and ended
@@ -36,23 +36,23 @@ func (c *candidate) slow() bool {
 	return c.baseline != nil && c.baseline.Obstacle == run.TooSlow && (c.maxLimit == 0 || 2*c.limit <= c.maxLimit)
 }
 
-// waits reports whether the test still needs a run for its baseline.
-func (c *candidate) waits() bool { return c.baseline == nil || c.slow() }
+// needsBaseline reports whether the test still needs a run for its baseline.
+func (c *candidate) needsBaseline() bool { return c.baseline == nil || c.slow() }
 
 // These constants set the time limit of a run of the baseline.
 const (
-	minFirstLimit = time.Second
-	minQuickLimit = 250 * time.Millisecond // replaces minFirstLimit among many quick tests
-	minLastLimit  = 10 * time.Second       // even the shortest search lets a run take that long
-	limitGrowth   = 4                      // the factor by which the limit grows from one run to the next
+	minFirstLimit   = time.Second
+	minQuickLimit   = 250 * time.Millisecond // replaces minFirstLimit among many quick tests
+	minRunTimeLimit = 10 * time.Second       // even the shortest search lets a run take that long
+	limitGrowth     = 4                      // the factor by which the limit grows from one run to the next
 )
 
 // nextLimit returns how long the next run of the test may take, or 0 if it gets none. Its first limit is its share of
 // the time, so that a slow test cannot keep quick ones from being examined.
 func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
-	limit := max(limitGrowth*max(c.limit, c.tookBefore), share)
+	limit := max(limitGrowth*max(c.limit, c.knownRunTime), share)
 	limit = min(limit, longest, cmp.Or(c.maxLimit, longest))
-	if !c.waits() || limit < 2*c.limit || limit <= 0 {
+	if !c.needsBaseline() || limit < 2*c.limit || limit <= 0 {
 		return 0
 	}
 	return limit
@@ -62,10 +62,10 @@ func (c *candidate) nextLimit(share, longest time.Duration) time.Duration {
 func (s *scheduler) candidates(all []run.Test) []*candidate {
 	candidates := make([]*candidate, len(all))
 	for i, test := range all {
-		candidates[i] = &candidate{test: test, part: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
+		candidates[i] = &candidate{test: test, isSubtest: s.splitter.isPart(test), maxLimit: s.splitter.maxLimit(test)}
 		candidates[i].suspected = s.plain.hasFailed(test, nil)
-		if r, known := s.memory[test.Package.Path].Tests[test.Name]; known {
-			candidates[i].tookBefore, candidates[i].before = r.Examined.Took, r.Progress
+		if r, known := s.earlierProgress[test.Package.Path].Tests[test.Name]; known {
+			candidates[i].knownRunTime, candidates[i].before = r.Examined.Took, r.Progress
 		}
 	}
 	return candidates
@@ -116,10 +116,10 @@ const (
 // examineBatch makes the baselines of some of the tests, with their first time limit. It returns the tests whose
 // baselines have ended within that limit.
 func (s *scheduler) examineBatch(tests []*candidate, b batch) []*candidate {
-	began := s.left()
+	began := s.timeLeft()
 	var begun atomic.Int64
-	return s.examine(tests, func(c *candidate) time.Duration {
-		left := s.left()
+	return s.runBaselines(tests, func(c *candidate) time.Duration {
+		left := s.timeLeft()
 		if c.baseline != nil || left <= began/2 || begun.Load() >= minBatch && began-left > b.length {
 			return 0
 		}
@@ -131,18 +131,18 @@ func (s *scheduler) examineBatch(tests []*candidate, b batch) []*candidate {
 // examineSlow gives tests longer and longer limits, for about half of the time that is left. It returns the tests
 // whose baselines have ended.
 func (s *scheduler) examineSlow(tests []*candidate, share, grace time.Duration) []*candidate {
-	reserved := s.left() / 2
-	return s.examine(tests, func(c *candidate) time.Duration {
-		if left := s.left() - reserved; left > 0 {
+	reserved := s.timeLeft() / 2
+	return s.runBaselines(tests, func(c *candidate) time.Duration {
+		if left := s.timeLeft() - reserved; left > 0 {
 			return c.nextLimit(max(share, minFirstLimit), max(left, grace))
 		}
 		return 0
 	})
 }
 
-// examine makes the baselines of tests, and repeats those that were too slow for as long as limitOf gives them a time
-// limit above 0. It returns the tests whose baselines are final.
-func (s *scheduler) examine(tests []*candidate, limitOf func(*candidate) time.Duration) []*candidate {
+// runBaselines makes the baselines of tests, and repeats those that were too slow for as long as limitOf gives them a
+// time limit above 0. It returns the tests whose baselines are final.
+func (s *scheduler) runBaselines(tests []*candidate, limitOf func(*candidate) time.Duration) []*candidate {
 	order := shuffle(tests, s.env.Base)
 	if s.env.traits.Ordered {
 		slices.Sort(order)
@@ -157,11 +157,11 @@ func (s *scheduler) examine(tests []*candidate, limitOf func(*candidate) time.Du
 			}
 		})
 	}
-	tests = only(tests, func(c *candidate) bool { return c.baseline != nil })
+	tests = filterTests(tests, func(c *candidate) bool { return c.baseline != nil })
 	for _, p := range s.build.Packages {
 		s.examineAlone(p, tests)
 	}
-	return slices.DeleteFunc(tests, (*candidate).waits)
+	return slices.DeleteFunc(tests, (*candidate).needsBaseline)
 }
 
 func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
@@ -207,14 +207,14 @@ func (s *scheduler) examineAlone(p gotest.Package, tests []*candidate) {
 	if len(tests) == 0 || s.build.tree.IsSerialized(p) {
 		return
 	}
-	memory := s.memory[p.Path]
+	memory := s.earlierProgress[p.Path]
 	reason := memory.Alone
 	for _, c := range tests {
-		if c.waits() || s.env.Parallel == 1 || s.left() <= 0 || s.env.ctx.Err() != nil {
+		if c.needsBaseline() || s.env.Parallel == 1 || s.timeLeft() <= 0 || s.env.ctx.Err() != nil {
 			continue
 		}
 		wasDisturbed := mayBeDisturbed(*c.baseline)
-		c.baseline = new(s.env.withoutOthers(c, all))
+		c.baseline = new(s.env.recheckAlone(c, all))
 		if wasDisturbed && isUndisturbed(*c.baseline) {
 			reason = cmp.Or(reason, "its tests disturb each other")
 		}
@@ -225,15 +225,15 @@ func (s *scheduler) examineAlone(p gotest.Package, tests []*candidate) {
 	s.env.printf("%s: %s, so they run one at a time\n", p.Path, reason)
 	memory.Alone = reason
 	if memory.Tests != nil {
-		s.memory[p.Path] = memory
+		s.earlierProgress[p.Path] = memory
 	}
 	s.build.tree.Serialize(p)
 }
 
-// withoutOthers checks by control runs whether other tests have caused a problem in a test's baseline, and returns the
+// recheckAlone checks by control runs whether other tests have caused a problem in a test's baseline, and returns the
 // resulting baseline. The test is examined while no other test runs. If it passes then, it runs beside the same tests
 // again.
-func (e *env) withoutOthers(c *candidate, all []*candidate) run.Baseline {
+func (e *env) recheckAlone(c *candidate, all []*candidate) run.Baseline {
 	var alone run.Baseline
 	facts := account.Facts{BesideOthers: mayBeDisturbed(*c.baseline)}
 	b, stands := c.baseline.Judge(facts, func(control account.Control) account.Outcome {
@@ -241,8 +241,8 @@ func (e *env) withoutOthers(c *candidate, all []*candidate) run.Baseline {
 			alone = c.test.Reexamine(e.ctx, *c.baseline, max(c.limit, minFirstLimit))
 			return account.GoneIf(isUndisturbed(alone))
 		}
-		if c.baseline.Failures() == 0 || e.failsBeside(c, only(all, c.hasOverlapped)) {
-			return account.Stands
+		if c.baseline.Failures() == 0 || e.failsBeside(c, filterTests(all, c.hasOverlapped)) {
+			return account.StillFails
 		}
 		e.printf("%s has failed, and then passed alone and beside other tests; try --parallel 1\n",
 			c.test.ScenarioName())
@@ -252,11 +252,11 @@ func (e *env) withoutOthers(c *candidate, all []*candidate) run.Baseline {
 	// aside, and Aside returns a baseline's runs that have not passed.
 	switch {
 	case !stands:
-		return alone.And(b)
+		return alone.WithRunsOf(b)
 	case b.Obstacle == run.AlwaysFails && alone.Obstacle == b.Obstacle: // Later control runs decide on both baselines.
-		return b.And(alone)
+		return b.WithRunsOf(alone)
 	}
-	return b.Plus(alone.Aside())
+	return b.Plus(alone.SetAsideRuns())
 }
 
 // hasOverlapped reports whether the baseline of another test has run at the same time as the baseline of this one.

@@ -9,9 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// forFailure returns t with a binary that can reproduce a failure. For a data race in a generated test, that is the
+// withBinaryFor returns t with a binary that can reproduce a failure. For a data race in a generated test, that is the
 // binary with the race detector.
-func (e *env) forFailure(t run.Test, cause *explore.Failure) run.Test {
+func (e *env) withBinaryFor(t run.Test, cause *explore.Failure) run.Test {
 	if g := e.traits.Generator; g != nil && verdict.SymptomOf(cause) == verdict.DataRace {
 		return g.WithRaceDetector(t)
 	}
@@ -20,9 +20,9 @@ func (e *env) forFailure(t run.Test, cause *explore.Failure) run.Test {
 
 func isNote(f explain.Finding) bool { return f.Note != "" }
 
-// weigh turns the failure of a generated test into a note if the evidence for it is weak. It makes its few control runs
-// even after an interrupt.
-func (e *env) weigh(t run.Test, f *explain.Finding) {
+// noteIfDoubtful turns the failure of a generated test into a note if the evidence for it is weak. It makes its few
+// control runs even after an interrupt.
+func (e *env) noteIfDoubtful(t run.Test, f *explain.Finding) {
 	if g := e.traits.Generator; g != nil && f.Accepted == "" {
 		f.Note = g.Doubt(context.WithoutCancel(e.ctx), t, *f)
 	}

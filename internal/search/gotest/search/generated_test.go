@@ -26,6 +26,6 @@ func TestAnInterruptDoesNotTurnANoteIntoAFinding(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()
 	var f explain.Finding
-	(&env{traits: Traits{Generator: doubting{}}, ctx: ctx}).weigh(run.Test{}, &f)
+	(&env{traits: Traits{Generator: doubting{}}, ctx: ctx}).noteIfDoubtful(run.Test{}, &f)
 	require.NotEmpty(t, f.Note)
 }

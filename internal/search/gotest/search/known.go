@@ -19,11 +19,11 @@ import (
 
 // knownFailure is the failure of a failure file that existed before the search.
 type knownFailure struct {
-	finding  explain.Finding
-	pkg      gotest.Package
-	scenario string         // the test whose search owns the file
-	also     []string       // other tests that fail in the same way, and that the file covers, too
-	stored   verdict.Stored // the failure as the file stores it
+	finding    explain.Finding
+	pkg        gotest.Package
+	scenario   string         // the test whose search owns the file
+	otherTests []string       // other tests that fail in the same way, and that the file covers, too
+	stored     verdict.Stored // the failure as the file stores it
 	// seen is the failure as it has occurred in this search, in the replay or in a later run. It is nil until then.
 	seen *explore.Failure
 
@@ -40,12 +40,12 @@ type knownFailures []*knownFailure
 // or a group of tests that run in one process, of which one member suffices.
 func (k *knownFailure) covers(scenario string) bool {
 	path, name, _ := TestOf(scenario)
-	members := gotest.Neighbors(name)
+	members := gotest.GroupMembers(name)
 	isOwn := func(test string) bool {
-		return path+"."+test == k.scenario || slices.Contains(k.also, test) ||
+		return path+"."+test == k.scenario || slices.Contains(k.otherTests, test) ||
 			members != nil && (test == k.finding.Test || slices.Contains(k.finding.Neighbors, test))
 	}
-	return path == k.pkg.Path && (isOwn(name) || isOwn(topOf(name)) || slices.ContainsFunc(members, isOwn))
+	return path == k.pkg.Path && (isOwn(name) || isOwn(rootTest(name)) || slices.ContainsFunc(members, isOwn))
 }
 
 // find returns the known failure that matches the failure f of a scenario, or nil.
@@ -57,9 +57,9 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 		case k.finding.Accepted != "" && !verdict.OperationsOf(f).Include(verdict.OperationsOf(k.stored.Failure)):
 		// HasValues reports whether f has each value that never varied in the message of the stored failure.
 		case k.finding.Accepted != "" && !k.stored.HasValues(f):
-		// IsSwapped matches a data race with its accesses swapped. OnlyFirstLines marks a file of a release that
+		// IsSwappedRace matches a data race with its accesses swapped. OnlyFirstLines marks a file of a release that
 		// compared only the beginning of messages, and WithoutPhrases reduces an identity to that beginning.
-		case verdict.Same(k.pkg, k.seen, f), k.seen != nil && verdict.IsSwapped(k.pkg, k.seen, f):
+		case verdict.Same(k.pkg, k.seen, f), k.seen != nil && verdict.IsSwappedRace(k.pkg, k.seen, f):
 			return k
 		case k.seen == nil && k.stored.Is(f):
 			similar = cmp.Or(similar, k)
@@ -122,8 +122,8 @@ func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
 		seen.Known, seen.OnlyInSearch, seen.File, seen.Accepted = true, true, f.File, f.Accepted
 		*f = seen
 	}
-	name := topOf(test.Name)
-	isOther := slices.Contains(k.also, name) && name != topOf(f.Test)
+	name := rootTest(test.Name)
+	isOther := slices.Contains(k.otherTests, name) && name != rootTest(f.Test)
 	if isOther && !slices.Contains(f.Also, name) {
 		f.Also = append(f.Also, name)
 	}
@@ -142,7 +142,7 @@ func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
 // accepted is the user's reason for accepting it, or "".
 func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted string) *knownFailure {
 	k := &knownFailure{
-		pkg: p, scenario: scenario, also: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
+		pkg: p, scenario: scenario, otherTests: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
 	}
 	// run.HasGuessedKey mistakes a file without a schedule for a file of an early version, whose key is unreliable.
 	k.stored.Guessed = k.stored.Guessed && !hasNoSchedule(kept)
@@ -152,15 +152,15 @@ func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted st
 	return k
 }
 
-// recognize corrects the verdict of a replay by comparing the full verdict.Identity of its failure with the stored
+// correctVerdict corrects the verdict of a replay by comparing the full verdict.Identity of its failure with the stored
 // failure. Package explore has compared only keys and functions.
-func (p *replayer) recognize(test run.Test, stored verdict.Stored, r *findings.Replayed) {
+func (p *replayer) correctVerdict(test run.Test, stored verdict.Stored, r *findings.Replayed) {
 	now := r.Outcome.Failure
 	if now == nil {
 		return
 	}
 	_, previousKeys := test.PreviousKeys(p.env.ctx, stored, r.Choices)
-	p.recordRenaming(test.Package.Path+"."+lastMember(test.Name), now, previousKeys)
+	p.recordRenaming(test.Package.Path+"."+lastTestOfGroup(test.Name), now, previousKeys)
 	if !stored.MayBe(now, previousKeys) {
 		r.Verdict = explore.OtherFailure
 	} else if r.Verdict == explore.OtherFailure {
@@ -171,12 +171,13 @@ func (p *replayer) recognize(test run.Test, stored verdict.Stored, r *findings.R
 // recordRenaming records that failure files of earlier releases have stored the failure now under previousKeys.
 func (p *replayer) recordRenaming(scenario string, now *explore.Failure, previousKeys []string) {
 	path, name, _ := TestOf(scenario)
-	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + topOf(name), Key: now.Key, Previous: previousKeys})
+	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + rootTest(name), Key: now.Key, Previous: previousKeys})
 }
 
-// noteLost notes and prints that a replay has passed, or has had a failure other than the accepted failure of its file.
-func (p *replayer) noteLost(k *knownFailure, r findings.Replayed) {
-	p.lost = append(p.lost, k)
+// noteUnreproduced notes and prints that a replay has passed, or has had a failure other than the accepted failure of
+// its file.
+func (p *replayer) noteUnreproduced(k *knownFailure, r findings.Replayed) {
+	p.unreproduced = append(p.unreproduced, k)
 	other := r.Outcome.Failure
 	if other == nil {
 		p.env.printf("replayed %s: %s\n", ShortPath(r.Path), p.env.describePass(r))
@@ -189,7 +190,7 @@ func (p *replayer) noteLost(k *knownFailure, r findings.Replayed) {
 // addUnaccepted adds to a test's report the failures that replays of accepted files had instead of the accepted
 // failure. It skips failures that are already in the report.
 func (p *replayer) addUnaccepted(test run.Test, report *Report) {
-	for _, found := range p.unaccepted[test.Package.Path+"."+lastMember(test.Name)] {
+	for _, found := range p.unaccepted[test.Package.Path+"."+lastTestOfGroup(test.Name)] {
 		if !slices.ContainsFunc(report.Found, sameAs(test, found)) {
 			report.Found = append(report.Found, found)
 			report.Runs++
@@ -214,11 +215,11 @@ func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
 	if k := p.known.find(scenario, now); k != nil || now.Blocked {
 		return k
 	}
-	for _, k := range p.lost.of(scenario) {
+	for _, k := range p.unreproduced.of(scenario) {
 		if !k.stored.IsRenamed(test.PreviousKeys(p.env.ctx, k.stored, found.File.Choices)) {
 			continue
 		}
-		p.lost = slices.DeleteFunc(p.lost, func(other *knownFailure) bool {
+		p.unreproduced = slices.DeleteFunc(p.unreproduced, func(other *knownFailure) bool {
 			return other.scenario == k.scenario && other.stored.Key == k.stored.Key
 		})
 		p.recordRenaming(k.scenario, now, []string{k.stored.Key})
@@ -230,9 +231,9 @@ func (p *replayer) knownAs(test run.Test, found explore.Found) *knownFailure {
 	return nil
 }
 
-// nameUnseen prints the accepted failures that have occurred neither in their replay nor in the search.
-func (p *replayer) nameUnseen() {
-	for _, k := range p.lost {
+// printUnseenAccepted prints the accepted failures that have occurred neither in their replay nor in the search.
+func (p *replayer) printUnseenAccepted() {
+	for _, k := range p.unreproduced {
 		isSeen := func(other *knownFailure) bool { return k.stored.Is(other.seen) }
 		if k.finding.Accepted != "" && k.seen == nil && !k.unselected &&
 			!slices.ContainsFunc(p.known.of(k.scenario), isSeen) {

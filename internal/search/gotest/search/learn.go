@@ -36,9 +36,9 @@ type learning struct {
 	knowledge Knowledge
 }
 
-// useFolder reads the corpus in the folder of the search, and arranges that the corpus and the coverage are saved
+// openCorpus reads the corpus in the folder of the search, and arranges that the corpus and the coverage are saved
 // there. A shard keeps only the corpus of its own tests, because the merge takes the rest from the other shards.
-func (l *learning) useFolder(all []run.Test, counters *cover.Counters) error {
+func (l *learning) openCorpus(all []run.Test, counters *cover.Counters) error {
 	if l.env.Folder == "" {
 		return nil
 	}
@@ -46,7 +46,7 @@ func (l *learning) useFolder(all []run.Test, counters *cover.Counters) error {
 	if err != nil {
 		return err
 	}
-	if err := l.keepPlaces(); err != nil {
+	if err := l.loadHoldPlaces(); err != nil {
 		return err
 	}
 	l.knowledge.Stored = stored
@@ -89,7 +89,7 @@ func (l *learning) report(result *Result, counters *cover.Counters) {
 		return
 	}
 	if err := outfile.Write(l.env.CoverProfile, counters.Profile()); err != nil {
-		l.env.problem(fmt.Errorf("--coverprofile: %w", err))
+		l.env.reportErrors(fmt.Errorf("--coverprofile: %w", err))
 	}
 }
 

@@ -24,7 +24,7 @@ import (
 // have ended it. Such a run passes only if its test is inexact, or if its baseline takes as long.
 func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
 	if r.Failure == nil && verdict.OwnDuration(r.Result) > run.GoTestTimeout {
-		a.AddGap("whether "+test.Package.Path+"."+topOf(test.Name)+" times out",
+		a.AddGap("whether "+test.Package.Path+"."+rootTest(test.Name)+" times out",
 			"a run has taken over 10 minutes of virtual time; give its waits a timeout")
 	}
 	return a
@@ -32,7 +32,7 @@ func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
 
 // refusalGaps returns a gap for each connection or program that the test's sandbox has refused in a run, but not in the
 // test's baseline or an earlier run. A test gets at most maxRefused of them.
-func (s *seen) refusalGaps(r run.Result) (a account.Account) {
+func (s *testResults) refusalGaps(r run.Result) (a account.Account) {
 	const maxRefused = 20
 	outside, _ := run.SplitNotes(r.Notes)
 	for _, note := range outside {
@@ -48,8 +48,8 @@ func (s *seen) refusalGaps(r run.Result) (a account.Account) {
 func (r *roster) clockGaps() (a account.Account) {
 	const remedy = "run go test, too"
 	scanned := map[string]bool{}
-	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
-		b, folder := r.examined[name], r.tests[name].Package.Folder
+	for _, name := range slices.Sorted(maps.Keys(r.baselineOf)) {
+		b, folder := r.baselineOf[name], r.tests[name].Package.Folder
 		if b.OwnCluster || b.Programs { // The test uses package sim/cluster or sim/ops.
 			continue
 		}

@@ -41,7 +41,7 @@ func TestLimitsOfTheSimulatedClockAreReportedOnlyIfATestIsAffected(t *testing.T)
 	gaps := func(b run.Baseline, body string) string {
 		source := "package a\nfunc f() {" + body + "}"
 		require.NoError(t, os.WriteFile(filepath.Join(folder, "a_test.go"), []byte(source), 0o600))
-		r.examined["a"], r.tests["a"] = b, run.Test{Package: gotest.Package{Folder: folder}}
+		r.baselineOf["a"], r.tests["a"] = b, run.Test{Package: gotest.Package{Folder: folder}}
 		return strings.Join(r.clockGaps().Lines(), "\n")
 	}
 	require.Empty(t, gaps(run.Baseline{}, "parent.Deadline() /* time.AfterFunc() */"))
@@ -62,11 +62,11 @@ func TestAFileThatIsNotReplayedAsRecordedIsReportedAsNotChecked(t *testing.T) {
 		return findings.Kept{Path: "f.json", File: explore.File{Config: c.AddTo(nil)}}
 	}
 	p.replayOne(run.Test{}, "", kept(settings.Config{Loop: "{}"}), "")
-	require.Len(t, p.omitted.NotReached, 1)
+	require.Len(t, p.notReplayed.NotReached, 1)
 	p.noteMissingFlags(kept(settings.Config{Tags: "a"}))
-	require.Zero(t, p.aside) // the account of what the replays have set aside, or not checked
+	require.Zero(t, p.asideRuns) // the account of what the replays have set aside, or not checked
 	p.noteMissingFlags(kept(settings.Config{Tags: "b", Short: true}))
-	require.Contains(t, p.aside.Lines()[0], "--short --tags b")
+	require.Contains(t, p.asideRuns.Lines()[0], "--short --tags b")
 }
 
 // A failure file names the failing subtest only if a second, passing run has a subtest of the same name.

@@ -38,9 +38,9 @@ type Remembered struct {
 // memoryFormat is the version of the file. A file of another version is ignored, so the search begins anew.
 const memoryFormat = 4
 
-// Recall reads what earlier searches have found out about the tests of the package, run with these flags. Nothing is
-// known if the package has changed since.
-func Recall(p gotest.Package, cache string, flags []string) (Memory, error) {
+// LoadMemory reads what earlier searches have found out about the tests of the package, run with these flags. Nothing
+// is known if the package has changed since.
+func LoadMemory(p gotest.Package, cache string, flags []string) (Memory, error) {
 	key := choice.HashString(0, fmt.Sprintf("%q", append([]string{p.Path, p.Folder}, flags...)))
 	m := Memory{
 		Format: memoryFormat, Tests: map[string]Remembered{}, Suites: map[string]subtests.List{},

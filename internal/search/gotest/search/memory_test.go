@@ -17,7 +17,7 @@ func TestASearchGoesOnWhereTheLastOneEnded(t *testing.T) {
 	p := gotest.Package{Path: "example.com/a", Folder: "/a", Binary: filepath.Join(t.TempDir(), "a.test")}
 	build := func(text string) { require.NoError(t, os.WriteFile(p.Binary, []byte(text), 0o600)) }
 	recall := func(flags ...string) Memory {
-		m, err := Recall(p, cache, flags)
+		m, err := LoadMemory(p, cache, flags)
 		require.NoError(t, err)
 		return m
 	}
@@ -55,17 +55,17 @@ func TestNothingIsRememberedOfACluster(t *testing.T) {
 // Runs that an earlier search has made count only if the test's baseline is unchanged, and they never replace new runs.
 func TestEarlierRunsCountOnlyWithTheSameBaselineAndANewRun(t *testing.T) {
 	e, m := New(t.Context(), Config{}), Memory{Tests: map[string]Remembered{}}
-	e.scheduler.memory = map[string]Memory{"": m}
+	e.scheduler.earlierProgress = map[string]Memory{"": m}
 	m.Note("TestX", run.Baseline{Hash: 1}, Progress{Runs: 50}, false)
-	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].waits()) // The baseline is run again.
+	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].needsBaseline()) // The baseline is run again.
 	require.Equal(t, 50, m.resume("TestX", run.Baseline{Hash: 1}).Runs)
 	require.Zero(t, m.resume("TestX", run.Baseline{Hash: 2}))
 
 	// Despite 50 earlier runs, a test without a new run is not counted as searched, is not finished, and still gets
 	// runs.
 	require.Zero(t, Result{Tests: []Searchable{{Earlier: 50}}}.Coverage().Searched)
-	shared := Campaign{}.open()
+	shared := Campaign{}.newSharing()
 	shared.add([]Searched{{Alone: true, Before: Progress{Runs: 50}}})
 	require.False(t, shared.tests[0].finished())
-	require.True(t, focus{enoughWithin: time.Second}.has(0, &shared.tests[0]))
+	require.True(t, focus{maxTimeNeeded: time.Second}.selects(0, &shared.tests[0]))
 }

@@ -72,7 +72,7 @@ func (s *scheduler) mayJoin(c *candidate) bool {
 	}
 	// A member must not generate programs (package sim/ops), need the present date (Begins), or use servers (With).
 	return !b.Programs && !b.Cluster && !b.Inexact && !t.Package.Ginkgo && b.Begins.IsZero() && t.With == nil &&
-		!b.OnlySkips && !strings.Contains(t.Name, "/") && gotest.Neighbors(t.Name) == nil
+		!b.OnlySkips && !strings.Contains(t.Name, "/") && gotest.GroupMembers(t.Name) == nil
 }
 
 // groups returns, in a random order, the groups of those tests for which reports has no failure.
@@ -82,7 +82,7 @@ func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candida
 	}
 	failed := map[string]bool{}
 	for _, r := range reports {
-		owner := s.splitter.owner(r.Scenario)
+		owner := s.splitter.owningScenario(r.Scenario)
 		failed[owner] = failed[owner] || len(r.Found) > 0 || r.Diverged != nil || r.Unjudged != nil
 	}
 	// A process has only one home folder. A test that reads the user's home folder would fail in a private one, so
@@ -104,7 +104,7 @@ func (s *scheduler) groups(tests []*candidate, reports []Report) (all []*candida
 			group := &candidate{test: byName[p.Path+"."+names[0]].test}
 			group.test.Name = gotest.GroupOf(names...)
 			for _, name := range names {
-				group.tookBefore += byName[p.Path+"."+name].baseline.Took
+				group.knownRunTime += byName[p.Path+"."+name].baseline.Took
 			}
 			all = append(all, group)
 		}
@@ -130,7 +130,7 @@ func withoutSlow(tests, groups []*candidate, limit time.Duration) (quick []*cand
 			continue
 		}
 		if slices.ContainsFunc(groups, func(g *candidate) bool {
-			members := gotest.Neighbors(g.test.Name)
+			members := gotest.GroupMembers(g.test.Name)
 			return g.test.Package.Path == c.test.Package.Path && slices.Contains(members, c.test.Name)
 		}) {
 			gaps.AddGap(c.test.Name+" in one process with other tests", longerSearch)
@@ -160,13 +160,13 @@ func (s *scheduler) searchGroups(groups []*candidate, campaign Campaign, limit t
 	}
 	began := time.Now()
 	inParallel(s.env.Parallel, len(groups), func(i int) {
-		if c := groups[i]; time.Since(began)+2*c.tookBefore < limit/2 && s.env.ctx.Err() == nil {
-			c.baseline = new(c.test.Examine(s.env.ctx, max(minLastLimit, limitGrowth*c.tookBefore)))
+		if c := groups[i]; time.Since(began)+2*c.knownRunTime < limit/2 && s.env.ctx.Err() == nil {
+			c.baseline = new(c.test.Examine(s.env.ctx, max(minRunTimeLimit, limitGrowth*c.knownRunTime)))
 		}
 	})
 	var searched []Searched
 	late := len(groups) // the groups that the time does not suffice for
-	for _, c := range only(groups, func(c *candidate) bool { return c.baseline != nil }) {
+	for _, c := range filterTests(groups, func(c *candidate) bool { return c.baseline != nil }) {
 		if test, needsRuns := s.admitGroup(c, n); needsRuns {
 			searched = append(searched, test)
 		} else {
@@ -191,26 +191,26 @@ func (s *scheduler) admitGroup(c *candidate, n *neighborhood) (_ Searched, needs
 	test.EndsAll = false
 	s.roster.tests[test.ScenarioName()] = test
 	if b.Obstacle == run.AlwaysFails { // A test may change a variable that a later test reads.
-		b, _, _ = s.roster.tryPlainly(c.test, b, true)
+		b, _, _ = s.roster.runPlainControl(c.test, b, true)
 	}
-	n.account = n.account.Plus(b.Aside())
-	s.roster.nameDoubts(test, b.Aside())
+	n.account = n.account.Plus(b.SetAsideRuns())
+	s.roster.reportIfUndecided(test, b.SetAsideRuns())
 	switch {
 	case b.Found != nil:
 		report := explore.Report{Scenario: test.ScenarioName(), Runs: 1, Found: []explore.Found{*b.Found}}
 		n.reports = append(n.reports, Report{Report: report, account: account.Account{Started: 1}})
 	case b.Obstacle != run.NoObstacle && s.env.ctx.Err() == nil:
 		problem, _, _ := strings.Cut(b.Problem, "\n")
-		n.account.AddGap(strings.Join(gotest.Neighbors(test.Name), ", ")+" in one process ("+problem+")",
+		n.account.AddGap(strings.Join(gotest.GroupMembers(test.Name), ", ")+" in one process ("+problem+")",
 			"try them with go test -run")
 	}
 	// Alone says that the group has only one possible schedule.
 	return Searched{Test: test, Took: b.Took}, b.Obstacle == run.NoObstacle && b.Found == nil && !b.Alone
 }
 
-// withNeighbors adds the failures that only groups have had to the reports of tests. It also returns the account of the
-// groups.
-func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, account.Account) {
+// addNeighborRuns adds the failures that only groups have had to the reports of tests. It also returns the account of
+// the groups.
+func (e *Engine) addNeighborRuns(reports []explore.Report) ([]explore.Report, account.Account) {
 	n := e.scheduler.neighbors
 	e.result.NeighborRuns = n.runs
 	for _, report := range n.reports {
@@ -218,7 +218,7 @@ func (e *Engine) withNeighbors(reports []explore.Report) ([]explore.Report, acco
 		report.account.NotReached = nil // The members' own searches report these gaps.
 		n.account = n.account.Plus(report.account)
 		test := e.roster.tests[report.Scenario]
-		e.roster.nameDoubts(test, report.account)
+		e.roster.reportIfUndecided(test, report.account)
 		for _, found := range report.Found {
 			if found.Diverged == nil && !e.isReported(test, found, report.Runs, reports) {
 				few, found := narrow(e.env, test, found)
@@ -246,7 +246,7 @@ func (e *Engine) isReported(group run.Test, found explore.Found, runs int, repor
 // hasMemberOf reports whether test is a member of group. If test is itself a group, its last member is looked for.
 func hasMemberOf(group, test run.Test) bool {
 	return group.Package.Path == test.Package.Path &&
-		slices.Contains(gotest.Neighbors(group.Name), topOf(lastMember(test.Name)))
+		slices.Contains(gotest.GroupMembers(group.Name), rootTest(lastTestOfGroup(test.Name)))
 }
 
 // narrow leaves out the members of a group that its failure does not need.
@@ -259,8 +259,8 @@ func narrow(e *env, group run.Test, found explore.Found) (run.Test, explore.Foun
 	if shrunk, err := shrinking.Shrink(e.ctx, group.ShrinkBody(e.ctx, cause), found.File); err == nil {
 		choices = shrunk.File.Choices
 	}
-	for _, name := range gotest.Neighbors(group.Name) {
-		rest := slices.DeleteFunc(gotest.Neighbors(group.Name), func(other string) bool { return other == name })
+	for _, name := range gotest.GroupMembers(group.Name) {
+		rest := slices.DeleteFunc(gotest.GroupMembers(group.Name), func(other string) bool { return other == name })
 		if len(rest) == 0 {
 			break
 		}
@@ -274,15 +274,15 @@ func narrow(e *env, group run.Test, found explore.Found) (run.Test, explore.Foun
 	return group, found
 }
 
-// nameNeighbors attributes the finding of a group to the member that has failed first in log, or else to the last
+// attributeToMember attributes the finding of a group to the member that has failed first in log, or else to the last
 // member.
-func nameNeighbors(f *explain.Finding, log records.Log) {
-	members := gotest.Neighbors(f.Test)
+func attributeToMember(f *explain.Finding, log records.Log) {
+	members := gotest.GroupMembers(f.Test)
 	if members == nil {
 		members = append(slices.Clone(f.Neighbors), f.Test)
 	}
 	failed, _ := log.First(records.Failed)
-	at := slices.Index(members, topOf(failed.Name))
+	at := slices.Index(members, rootTest(failed.Name))
 	if at < 0 {
 		at = len(members) - 1
 	}
@@ -299,9 +299,9 @@ func (e *env) asGroup(members []run.Test) []run.Test {
 	return members[:1]
 }
 
-// lastMember returns the last test of a group, and the name of a single test as it is.
-func lastMember(name string) string {
-	if members := gotest.Neighbors(name); members != nil {
+// lastTestOfGroup returns the last test of a group, and the name of a single test as it is.
+func lastTestOfGroup(name string) string {
+	if members := gotest.GroupMembers(name); members != nil {
 		return members[len(members)-1]
 	}
 	return name

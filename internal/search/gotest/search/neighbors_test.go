@@ -55,14 +55,14 @@ func TestGroupsAroundATestHaveTheTestsThatMayStillRun(t *testing.T) {
 func TestTheFailureOfAGroupBelongsToTheMemberThatFails(t *testing.T) {
 	f := explain.Finding{Test: gotest.GroupOf("TestA", "TestB", "TestC")}
 	require.Equal(t, "^(TestA|TestB|TestC)$", gotest.PatternOf(f.Test))
-	nameNeighbors(&f, records.Log{})
+	attributeToMember(&f, records.Log{})
 	require.Equal(t, explain.Finding{Test: "TestC", Neighbors: []string{"TestA", "TestB"}}, f)
-	nameNeighbors(&f, records.Log{Entries: []records.Entry{{Kind: records.Failed, Name: "TestB/sub"}}})
+	attributeToMember(&f, records.Log{Entries: []records.Entry{{Kind: records.Failed, Name: "TestB/sub"}}})
 	require.Equal(t, explain.Finding{Test: "TestB", Neighbors: []string{"TestA", "TestC"}}, f)
 
 	for _, name := range []string{gotest.GroupOf("TestA"), "TestA", "TestA/a+b"} {
 		alone := explain.Finding{Test: name}
-		nameNeighbors(&alone, records.Log{})
+		attributeToMember(&alone, records.Log{})
 		require.Equal(t, explain.Finding{Test: strings.TrimSuffix(name, "+")}, alone)
 	}
 }

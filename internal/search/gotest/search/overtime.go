@@ -8,13 +8,13 @@ import (
 
 // This file lets a search continue after Config.For, until each test has had its turn or Config.MaxFor has passed.
 
-// admitLate runs the baselines that did not fit into Config.For, and adds their tests to the campaign. Each run gets
-// half of the time that is left, so that a test which never ends leaves time for the other tests.
-func (s *scheduler) admitLate(tests []*candidate) {
-	late := only(tests, func(c *candidate) bool { return !c.admitted && c.waits() })
+// admitInOvertime runs the baselines that did not fit into Config.For, and adds their tests to the campaign. Each run
+// gets half of the time that is left, so that a test which never ends leaves time for the other tests.
+func (s *scheduler) admitInOvertime(tests []*candidate) {
+	late := filterTests(tests, func(c *candidate) bool { return !c.admitted && c.needsBaseline() })
 	s.inOvertime(func() {
-		s.admit(s.examine(late, func(c *candidate) time.Duration {
-			if half := s.left() / 2; half >= minFirstLimit {
+		s.admit(s.runBaselines(late, func(c *candidate) time.Duration {
+			if half := s.timeLeft() / 2; half >= minFirstLimit {
 				return c.nextLimit(half, half)
 			}
 			return 0
@@ -22,11 +22,11 @@ func (s *scheduler) admitLate(tests []*candidate) {
 	})
 }
 
-// searchLate continues the campaign until each test counts as searched.
-func (s *scheduler) searchLate() {
+// searchInOvertime continues the campaign until each test counts as searched.
+func (s *scheduler) searchInOvertime() {
 	s.inOvertime(func() {
 		s.shared.othersWait = false // no further tests will be added, so no time is reserved for them
-		s.search(s.left(), focus{enoughWithin: enoughRuns * s.env.MaxFor})
+		s.search(s.timeLeft(), focus{maxTimeNeeded: enoughRuns * s.env.MaxFor})
 	})
 }
 
@@ -41,12 +41,12 @@ func (s *scheduler) inOvertime(work func()) {
 	s.overtime = min(used+time.Since(began), s.overtime)
 }
 
-// withoutTurn returns what to add to the account of a test whose baseline has not ended. Such a test keeps the search
-// from passing, unless the user has chosen the time of the search. It adds nothing if the baseline already has runs
-// that may be failures (Doubts).
-func (e *env) withoutTurn(c *candidate) account.Account {
-	if e.MaxFor == 0 || c.part || e.ctx.Err() != nil || c.baseline != nil && c.baseline.Aside().Doubts() != "" {
+// unfinishedAccount returns what to add to the account of a test whose baseline has not ended. Such a test keeps the
+// search from passing, unless the user has chosen the time of the search. It adds nothing if the baseline already has
+// runs that may be failures (Doubts).
+func (e *env) unfinishedAccount(c *candidate) account.Account {
+	if e.MaxFor == 0 || c.isSubtest || e.ctx.Err() != nil || c.baseline != nil && c.baseline.SetAsideRuns().Doubts() != "" {
 		return account.Account{}
 	}
-	return account.OfAside(account.NoTurn, 1)
+	return account.OfSetAside(account.NotEndedInTime, 1)
 }

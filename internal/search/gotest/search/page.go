@@ -20,15 +20,15 @@ func (e *env) writePage(f *explain.Finding) {
 	page := triage.FailurePage{
 		Test: f.Package + "." + f.Name(), Kind: f.Kind.String(), Race: raceOf(*f), Report: f.Text(), Replay: f.Replay,
 	}
-	if err := outfile.Fill(path, page.Write); err != nil {
+	if err := outfile.WriteWith(path, page.Write); err != nil {
 		e.Warn(err)
 		return
 	}
 	f.Page = ShortPath(path)
 }
 
-// findPage gives a known failure the page that its first search has written, if that still exists.
-func findPage(f *explain.Finding) {
+// attachHTMLReport gives a known failure the page that its first search has written, if that still exists.
+func attachHTMLReport(f *explain.Finding) {
 	path := findings.Beside(f.File, ".html")
 	if _, err := os.Stat(path); err == nil {
 		f.Page = ShortPath(path)
@@ -47,7 +47,7 @@ func raceOf(f explain.Finding) triage.Race {
 		return all
 	}
 	race := triage.Race{
-		Key: f.Key, Message: f.BriefMessage(), Suspect: f.Evidence(),
+		Key: f.Key, Message: f.BriefMessage(), Suspect: f.TimingHint(),
 		Steps: stepsOf(f.Steps), Passing: stepsOf(f.PassingSteps),
 	}
 	if f.Native != nil { // the result of plain go test

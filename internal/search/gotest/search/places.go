@@ -24,9 +24,9 @@ func (k *Knowledge) places() (all planner.Places, counts planner.PlaceCounts) {
 	return all, counts
 }
 
-// keepPlaces reads the places of holds from the corpus in the search's folder, and arranges that they are saved there
-// again.
-func (l *learning) keepPlaces() (err error) {
+// loadHoldPlaces reads the places of holds from the corpus in the search's folder, and arranges that they are saved
+// there again.
+func (l *learning) loadHoldPlaces() (err error) {
 	if l.knowledge.Held, err = planner.ReadPlaces(l.env.Folder); err != nil {
 		return err
 	}

@@ -68,7 +68,7 @@ func (s *plainStep) open() {
 	if c.Plain == nil {
 		return
 	}
-	defer s.env.sayProgress(func() string { return "compiling for go test -race" + firstBuild })()
+	defer s.env.logProgress(func() string { return "compiling for go test -race" + firstBuildHint })()
 	err := errors.New("it cannot reach the servers of --with")
 	if !c.With.IsSet() {
 		s.runner, err = plainrun.Open(s.env.ctx, plainrun.Config{
@@ -120,7 +120,7 @@ func (s *plainStep) start() {
 	packages := slices.DeleteFunc(partOf(s.env.Shard, s.build.Packages), func(p gotest.Package) bool {
 		return p.Problem != ""
 	})
-	stop := s.env.sayProgress(func() string { return "compiling for " + s.runner.Name() + firstBuild })
+	stop := s.env.logProgress(func() string { return "compiling for " + s.runner.Name() + firstBuildHint })
 	runs := s.runner.Build(s.env.ctx, packages, func(n int, do func(int)) { inParallel(s.env.Parallel, n, do) })
 	stop()
 	s.runner.Start(s.env.ctx, runs)
@@ -134,7 +134,7 @@ func (s *plainStep) start() {
 // await waits for the plain runs, and returns those that have ended. It gives up if no run ends for the time patience;
 // 0 means no limit.
 func (s *plainStep) await(patience time.Duration) []*plainrun.Run {
-	defer s.env.sayProgress(func() string { return "running " + s.runner.Name() })()
+	defer s.env.logProgress(func() string { return "running " + s.runner.Name() })()
 	return s.runner.Await(patience)
 }
 
@@ -154,7 +154,7 @@ func (s *plainStep) hasFailed(test run.Test, cause *explore.Failure) bool {
 	name := gotest.NameOf(test.Name)
 	isOwn := func(f plainrun.Failure) bool {
 		if name != f.Test {
-			return topOf(name) == f.Test && strings.Contains(f.Output, "--- FAIL: "+name+" (")
+			return rootTest(name) == f.Test && strings.Contains(f.Output, "--- FAIL: "+name+" (")
 		}
 		return cause == nil || f.IsCrash() || f.Is(test.Package, cause)
 	}
@@ -192,7 +192,7 @@ func (s *plainStep) finish(r *Result) {
 func (s *plainStep) mayHang(r Result, path string) bool {
 	return slices.ContainsFunc(r.Findings, func(f explain.Finding) bool {
 		return f.Package == path && f.Counts() && (f.Kind == explain.Deadlock || f.Kind == explain.NoEnd)
-	}) || slices.ContainsFunc(s.roster.accounted, func(t Searchable) bool { return t.Package == path && t.inDoubt() })
+	}) || slices.ContainsFunc(s.roster.outcomes, func(t Searchable) bool { return t.Package == path && t.inDoubt() })
 }
 
 // setAside accounts for a test or a package whose plain run has no result. If the reason is Doubtful, the run may have
@@ -205,9 +205,9 @@ func (s *plainStep) setAside(what Searchable, reason account.Reason, why error) 
 		s.other.AddGap(s.runner.Name()+" of "+what.Name(), why.Error())
 		return
 	}
-	what.Reason, what.Account = why.Error(), account.OfAside(reason, 1)
+	what.Reason, what.Account = why.Error(), account.OfSetAside(reason, 1)
 	s.other = s.other.Plus(what.Account)
-	s.roster.noVerdict(what)
+	s.roster.printNoVerdict(what)
 }
 
 // printFlakes names the flaky tests, and returns a gap (a "not checked" line) for each.

@@ -72,12 +72,12 @@ func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 // judge makes the control runs for a failure. If it does not count, judge accounts for it, and returns the reason.
 func (s *plainStep) judge(r *Result, plain *plainrun.Run, f plainrun.Failure) account.Reason {
 	test := Searchable{Package: plain.Test.Package.Path, Test: f.Test}
-	stop := s.env.sayProgress(func() string { return "repeating " + s.runner.Name() + " of " + test.Package })
+	stop := s.env.logProgress(func() string { return "repeating " + s.runner.Name() + " of " + test.Package })
 	reason, why := s.runner.Judge(s.env.ctx, plain, f)
 	stop()
 	switch {
 	case reason == "", reason.Effect() == account.Caused:
-	case reason == account.AfterRefusal && s.roster.examined[test.Name()].UsesEthernet:
+	case reason == account.AfterRefusal && s.roster.baselineOf[test.Name()].UsesEthernet:
 		s.other.AddGap(s.runner.Name()+" of "+test.Name(), "only the simulation lets it connect to eth0; see --outside")
 	case reason.Effect() == account.Separate:
 		r.Plain.Flaky = append(r.Plain.Flaky, Flake{test.Package, f.Test, f.Key})
@@ -97,7 +97,7 @@ func explainPlain(all []explain.Finding, plain *plainrun.Run, f plainrun.Failure
 		}
 		// Under real time and real random numbers, the message may differ, and another program of ops.Check may fail
 		// first.
-		isOwn := topOf(lastMember(other.Test)) == f.Test || slices.Contains(other.Also, f.Test)
+		isOwn := rootTest(lastTestOfGroup(other.Test)) == f.Test || slices.Contains(other.Also, f.Test)
 		isLike := other.Key == f.Key || len(other.Operations) > 0 && len(verdict.OperationsOf(f.Failure)) > 0
 		return isOwn && isLike || (isOwn || belongsToPackage(f)) && f.Is(p, other.Failure)
 	})
@@ -124,7 +124,7 @@ func (s *plainStep) filesOf(p gotest.Package) (files plainFiles) {
 		if folder == "" {
 			continue
 		}
-		kept, _ := findings.Read(folder) // replayKept reports the errors.
+		kept, _ := findings.Read(folder) // replayFailureFiles reports the errors.
 		accepted, _ := gotest.ReadAccepted(folder)
 		if folder == s.env.Folder { // The merge of the shards applies this folder's accepted list.
 			accepted = nil
@@ -132,7 +132,7 @@ func (s *plainStep) filesOf(p gotest.Package) (files plainFiles) {
 		for _, k := range acceptedFirst(kept, accepted) {
 			path, name, _ := TestOf(k.File.Scenario)
 			if path == p.Path && (accepted[k.Path] != "" || hasNoSchedule(k)) {
-				files = append(files, newKnown(p, path+"."+topOf(lastMember(name)), k, accepted[k.Path]))
+				files = append(files, newKnown(p, path+"."+rootTest(lastTestOfGroup(name)), k, accepted[k.Path]))
 			}
 		}
 	}
@@ -145,7 +145,7 @@ func hasNoSchedule(k findings.Kept) bool { return settings.Read(k.File.Config).L
 // find returns the file that has a failure, or nil.
 func (files plainFiles) find(f plainrun.Failure) *knownFailure {
 	for _, k := range files {
-		if (belongsToPackage(f) || k.covers(k.pkg.Path+"."+f.Test)) && k.stored.IsPlain(f.Failure, f.Output) {
+		if (belongsToPackage(f) || k.covers(k.pkg.Path+"."+f.Test)) && k.stored.IsInPlainRun(f.Failure, f.Output) {
 			return k
 		}
 	}
@@ -189,7 +189,7 @@ func (s *plainStep) write(plain *plainrun.Run, f plainrun.Failure) explain.Findi
 	}
 	folder := cmp.Or(s.env.Folder, test.Package.FailureFolder(WorkingFolder()))
 	path, err := s.recorder.write(findings.PathIn(folder, file), file)
-	s.env.problem(err)
+	s.env.reportErrors(err)
 	if err != nil {
 		path = ""
 	}

@@ -24,7 +24,7 @@ func (e *Engine) printCounts() {
 	noun := e.env.traits.Noun
 	if e.env.Beside { // This search runs tests in groups, beside other tests of their package.
 		e.env.printf("%s beside other tests in %v from base seed %d\n",
-			textfmt.Plural(e.scheduler.neighbors.runs, "run"), e.scheduler.lasted.Round(time.Second), e.env.Base)
+			textfmt.Plural(e.scheduler.neighbors.runs, "run"), e.scheduler.searchTime.Round(time.Second), e.env.Base)
 		return
 	}
 	e.env.printf("%s\n", e.result.Coverage().describe(noun))
@@ -32,7 +32,7 @@ func (e *Engine) printCounts() {
 		e.env.printf("%s", e.result.describeSubtests())
 	}
 	line := fmt.Sprintf("%s of %s in %v from base seed %d", describeRuns(e.scheduler.watch.runs, e.result.Tests),
-		textfmt.Plural(e.result.Searched(), noun), e.scheduler.lasted.Round(time.Second), e.env.Base)
+		textfmt.Plural(e.result.Searched(), noun), e.scheduler.searchTime.Round(time.Second), e.env.Base)
 	if flags := e.promisingFlags(); !e.env.Verbose && len(flags) > 0 {
 		line += "; not tried: " + strings.Join(flags, ", ")
 	}
@@ -62,7 +62,7 @@ func (e *Engine) promisingFlags() (flags []string) {
 	}
 	var concurrent, timed, leaves bool
 	folders := map[string]bool{}
-	for name, b := range e.roster.examined { // the baselines of the tests
+	for name, b := range e.roster.baselineOf { // the baselines of the tests
 		if !b.Alone { // Alone says that the test has no other goroutine or process.
 			concurrent, timed, folders[e.roster.tests[name].Package.Folder] = true, timed || b.ReadsClock, true
 		}
@@ -83,8 +83,8 @@ func (e *Engine) promisingFlags() (flags []string) {
 	return flags
 }
 
-// list prints the failures, and what to do about them.
-func (e *Engine) list() {
+// printFailures prints the failures, and what to do about them.
+func (e *Engine) printFailures() {
 	explain.Print(e.env.Out, e.result.Findings, e.env.Verbose)
 	// A finding counts unless it is accepted, or only a note.
 	failures := slices.DeleteFunc(slices.Clone(e.result.Findings), func(f explain.Finding) bool { return !f.Counts() })

@@ -29,7 +29,7 @@ func TestOnlyFlagsThatApplyToThePassingTestsAreSuggested(t *testing.T) {
 		},
 	} {
 		e := New(t.Context(), c.config)
-		e.roster.examined["a.TestA"], e.result.Other = c.baseline, account.Account{Failed: c.failed}
+		e.roster.baselineOf["a.TestA"], e.result.Other = c.baseline, account.Account{Failed: c.failed}
 		require.Equal(t, c.want, e.promisingFlags(), name)
 	}
 }
@@ -38,7 +38,7 @@ func TestLongDelaysAreSuggestedForAPackageWithTimers(t *testing.T) {
 	folder := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "a.go"), []byte("package a\nvar c = time.After(1)"), 0o600))
 	e := New(t.Context(), Config{Race: true})
-	e.roster.examined["a.TestA"] = run.Baseline{}
+	e.roster.baselineOf["a.TestA"] = run.Baseline{}
 	e.roster.tests["a.TestA"] = run.Test{Package: gotest.Package{Folder: folder}}
 	require.Equal(t, []string{"--long-delays"}, e.promisingFlags())
 }

@@ -32,8 +32,8 @@ func (e *env) showProgress(elapsed time.Duration, state string) {
 	}
 }
 
-// sayProgress reports the state of a long step at intervals, until stop is called.
-func (e *env) sayProgress(state func() string) (stop func()) {
+// logProgress reports the state of a long step at intervals, until stop is called.
+func (e *env) logProgress(state func() string) (stop func()) {
 	started, done := time.Now(), make(chan struct{})
 	var printing sync.WaitGroup
 	printing.Go(func() {

@@ -17,7 +17,7 @@ func TestProgressIsLoggedEvery30SecondsUntilItIsStopped(t *testing.T) {
 		progress := &shrinkProgress{failures: 2}
 		progress.beginNext()
 		progress.update(explore.Progress{Choices: 7})
-		stop := (&env{Config: Config{Err: &printed}}).sayProgress(progress.String)
+		stop := (&env{Config: Config{Err: &printed}}).logProgress(progress.String)
 		time.Sleep(45 * time.Second)
 		progress.beginNext()
 		time.Sleep(30 * time.Second)

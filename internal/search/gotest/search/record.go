@@ -31,7 +31,7 @@ type recorder struct {
 // files is the same in every test. A broken assertion is the same in all tests of its package. Any other failure is
 // compared only within its test.
 func causeOf(f explain.Finding) shards.Cause {
-	test := f.Package + "." + topOf(f.Test)
+	test := f.Package + "." + rootTest(f.Test)
 	cause := &explore.Failure{Key: f.Key, Invariant: f.Kind == explain.Broken, Function: f.Function, Message: f.Message}
 	switch {
 	case cause.Invariant:
@@ -49,9 +49,9 @@ func (r *recorder) record(f explain.Finding) {
 		return
 	}
 	cause := causeOf(f)
-	f = f.AsPosted() // The merge of the shards generates Markdown and JUnit from the record.
+	f = f.AsPublishedInCI() // The merge of the shards generates Markdown and JUnit from the record.
 	recorded := shards.Failure{
-		Cause: cause, Scenario: f.Package + "." + topOf(f.Test), Runs: f.Times,
+		Cause: cause, Scenario: f.Package + "." + rootTest(f.Test), Runs: f.Times,
 		Message: f.Message, Accepted: f.Accepted, Rank: f.Rank,
 	}
 	// The variant tells apart findings with the same cause. Unplaced identifies the failure without line numbers: Form
@@ -75,7 +75,7 @@ func (r *recorder) record(f explain.Finding) {
 	if f.File != "" && (f.Accepted == "" || filepath.Dir(f.File) == r.env.Folder) {
 		path, err := r.inFolder(f.File)
 		if err != nil {
-			r.env.problem(err)
+			r.env.reportErrors(err)
 		} else {
 			recorded.File = filepath.Base(path)
 			recorded.Replayer = r.env.withFlags("windtunnel test") + r.env.replayFlags() + " --replay"
@@ -183,7 +183,7 @@ func (r *recorder) recordSelected(selected []run.Test) {
 // tests of all shards.
 func (r *recorder) recordRemoved(selected []run.Test) {
 	for _, test := range r.env.Recorder.FindRemoved(func(scenario string) bool {
-		_, _, isSelected := testOfKept(selected, scenario)
+		_, _, isSelected := testOfStored(selected, scenario)
 		return !isSelected && r.build.isRemoved(scenario)
 	}) {
 		r.env.printf("not replayed: the failures of %s, which no longer exists\n", test)
@@ -200,7 +200,7 @@ func (r *recorder) recordSkipped(result Result) {
 	for _, k := range kept {
 		path, name, _ := TestOf(k.File.Scenario)
 		if slices.ContainsFunc(result.Tests, func(t Searchable) bool {
-			return t.Skipped && t.Package == path && (t.Test == "" || t.Test == topOf(name))
+			return t.Skipped && t.Package == path && (t.Test == "" || t.Test == rootTest(name))
 		}) {
 			r.env.Recorder.Stale(filepath.Base(k.Path), "its test skips itself")
 		}

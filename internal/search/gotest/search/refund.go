@@ -45,10 +45,10 @@ func (s *sharing) refund(test int, first, took time.Duration) {
 // describeOverrun returns a line if an unusually long run has made the search exceed its time by a quarter.
 func (s *scheduler) describeOverrun() string {
 	limit := max(s.env.For, s.env.MaxFor)
-	if s.shared == nil || s.lasted-limit <= limit/4 || s.shared.longest <= max(limit/4, time.Second) {
+	if s.shared == nil || s.searchTime-limit <= limit/4 || s.shared.longest <= max(limit/4, time.Second) {
 		return ""
 	}
 	return fmt.Sprintf("the search has exceeded its time by %v: one run of %s took %v, so a goroutine may spin "+
-		"under some schedules\n", (s.lasted - limit).Round(time.Second), s.shared.longestOf,
+		"under some schedules\n", (s.searchTime - limit).Round(time.Second), s.shared.longestOf,
 		s.shared.longest.Round(time.Second))
 }

@@ -38,13 +38,13 @@ func searchBeside(t *testing.T, other run.Test, parallel int) (quick, slow Repor
 	synctest.Test(t, func(t *testing.T) {
 		s := New(t.Context(), Config{For: time.Minute, Out: io.Discard, Err: io.Discard}).scheduler
 		s.began, s.all = time.Now(), make([]*candidate, 2)
-		s.shared = Campaign{Parallel: parallel}.open()
+		s.shared = Campaign{Parallel: parallel}.newSharing()
 		const takes = 100 * time.Millisecond
 		s.shared.add([]Searched{
 			{Test: run.Test{Name: "TestQuick", Harness: timed{takes: takes}}, Took: takes}, {Test: other, Took: 1},
 		})
-		s.searchEnough()
-		s.search(s.left(), focus{}) // all tests, for the remaining time
+		s.searchToMinimum()
+		s.search(s.timeLeft(), focus{}) // all tests, for the remaining time
 		reports := s.shared.finish(t.Context())
 		quick, slow = reports[0], reports[1]
 	})

@@ -8,13 +8,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// noteSeen adds the assertions that a test's baseline has made to the tally of the search, and prints the baseline's
-// notes and warnings. The roster r accounts for all tests of the search. A run's start is its package initialization
-// and TestMain; most seeds share one start.
-func (r *roster) noteSeen(test run.Test, b run.Baseline) {
+// reportBaseline adds the assertions that a test's baseline has made to the tally of the search, and prints the
+// baseline's notes and warnings. The roster r accounts for all tests of the search. A run's start is its package
+// initialization and TestMain; most seeds share one start.
+func (r *roster) reportBaseline(test run.Test, b run.Baseline) {
 	r.tally.Add(b.Assertions)
 	r.env.printf("%s", run.DescribeNotes(test.ScenarioName(), b.Notes))
-	if every, path := b.Start.OwnEvery(), test.Package.Path; b.Start.Random && every > 1 {
+	if every, path := b.Start.SeedsPerOwnStart(), test.Package.Path; b.Start.Random && every > 1 {
 		r.sayOnce("random start", fmt.Sprintf("%s: its start (initialization and TestMain) draws random numbers, "+
 			"which only one seed in %d varies; those that a test draws vary with each "+
 			"(said only for the first such package)", path, every))

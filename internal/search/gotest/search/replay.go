@@ -21,15 +21,15 @@ import (
 
 // replayer replays the failure files of earlier searches, and knows which failures these files have.
 type replayer struct {
-	env        *env
-	recorder   *recorder
-	detector   *detector // replays data races with the race detector
-	known      knownFailures
-	lost       knownFailures              // the files whose replays did not have their failures
-	unaccepted map[string][]explore.Found // by scenario, the other failures that replays of accepted files have had
-	unwritten  []findings.Kept            // new failures of replays, whose files are not written yet
-	aside      account.Account            // the runs that were set aside during replays, and what was not checked
-	omitted    account.Account            // a "not checked" line for each file that was not replayed
+	env          *env
+	recorder     *recorder
+	detector     *detector // replays data races with the race detector
+	known        knownFailures
+	unreproduced knownFailures              // the files whose replays did not have their failures
+	unaccepted   map[string][]explore.Found // by scenario, the other failures that replays of accepted files have had
+	unwritten    []findings.Kept            // new failures of replays, whose files are not written yet
+	asideRuns    account.Account            // the runs that were set aside during replays, and what was not checked
+	notReplayed  account.Account            // a "not checked" line for each file that was not replayed
 }
 
 // replayFile runs the schedule of a failure file (a "kept" failure), and then up to the given number of similar
@@ -38,7 +38,7 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (r
 	stored := run.StoredIn(test.Package, kept.File)
 	test, kept.File = test.ForReplay(p.env.ctx, kept.File)
 	if test.Cluster && similar >= maxSimilarTests {
-		defer p.env.sayProgress(func() string { return "replaying the recorded schedule, then similar ones" })()
+		defer p.env.logProgress(func() string { return "replaying the recorded schedule, then similar ones" })()
 	}
 	if test.NeedsLinux != nil {
 		return test, findings.Replayed{}, fmt.Errorf("%s: its test %w", kept.Path, test.NeedsLinux)
@@ -52,7 +52,7 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (r
 	body, failed := test.ReplayBody(p.env.ctx, kept.File.Choices)
 	replayed, err := kept.Replay(p.env.ctx, body, similar, nil)
 	if replayed.Verdict == explore.Gone {
-		p.aside = p.aside.Plus(*failed)
+		p.asideRuns = p.asideRuns.Plus(*failed)
 	}
 	if unknown := replayed.Outcome.Unknown; err == nil && len(unknown) > 0 {
 		err = fmt.Errorf("%s: the test cannot run: %s", kept.Path, unknown[0])
@@ -63,7 +63,7 @@ func (p *replayer) replayFile(test run.Test, kept findings.Kept, similar int) (r
 	if test.Inexact && replayed.Verdict == explore.Identical { // Only the verdicts were compared.
 		replayed.Verdict = explore.SameFailure
 	}
-	p.recognize(test, stored, &replayed)
+	p.correctVerdict(test, stored, &replayed)
 	return test, replayed, err
 }
 
@@ -84,13 +84,13 @@ func (p *replayer) replayAlone(
 	return test, r, func() explain.Finding { return p.replayed(test, r) }, err
 }
 
-// replayKept replays the failure files in testdata/failures of some packages, and then the files in the folder of the
-// search. A failure that a package has accepted is also accepted in that folder.
-func (p *replayer) replayKept(packages []gotest.Package, all []run.Test) {
+// replayFailureFiles replays the failure files in testdata/failures of some packages, and then the files in the folder
+// of the search. A failure that a package has accepted is also accepted in that folder.
+func (p *replayer) replayFailureFiles(packages []gotest.Package, all []run.Test) {
 	for _, pkg := range packages {
 		folder := pkg.FailureFolder(WorkingFolder()) // Packages in the module cache share one folder.
 		accepted, err := gotest.ReadAccepted(folder)
-		p.env.problem(err)
+		p.env.reportErrors(err)
 		own := slices.DeleteFunc(slices.Clone(all), func(t run.Test) bool { return t.Package.Path != pkg.Path })
 		p.replayFolder(folder, own, accepted)
 	}
@@ -132,7 +132,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		return
 	}
 	k := newKnown(test.Package, scenario, kept, accepted)
-	test, replayed, err := p.replayFile(p.env.forFailure(test, k.stored.Failure), kept, maxSimilarTests/5)
+	test, replayed, err := p.replayFile(p.env.withBinaryFor(test, k.stored.Failure), kept, maxSimilarTests/5)
 	if err != nil {
 		p.cannotReplay(test, kept, accepted != "", err)
 		return
@@ -147,7 +147,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		p.addFailing(test, k, replayed)
 		return
 	}
-	p.noteLost(k, replayed)
+	p.noteUnreproduced(k, replayed)
 	p.noteMissingFlags(kept)
 	// Keep the failure accepted although its replay has missed it: after an edit, it may occur under another schedule.
 	if accepted != "" {
@@ -168,9 +168,9 @@ func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replaye
 	if accepted != "" {
 		k.finding.Accepted, k.finding.Note = accepted, ""
 	} else if r.Verdict == explore.OtherFailure {
-		k.also = nil // The tests in k.also had the recorded failure, not this different failure.
+		k.otherTests = nil // The tests in k.also had the recorded failure, not this different failure.
 		file := r.Found().File
-		stored := p.env.identifying(test, k.seen)
+		stored := p.env.failureSettings(test, k.seen)
 		stored.TypeTest, stored.Subtest = settings.Read(r.File.Config).TypeTest, k.seen.Subtest
 		file.Config = stored.AddTo(file.Config)
 		path := findings.PathIn(filepath.Dir(r.Path), file)
@@ -183,7 +183,7 @@ func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replaye
 		earlier.seen, earlier.finding = k.seen, k.finding
 	}
 	if earlier != nil && isListed {
-		earlier.also = slices.Concat(earlier.also, k.also)
+		earlier.otherTests = slices.Concat(earlier.otherTests, k.otherTests)
 		// Fixed has the values in the failure's message that have never varied.
 		earlier.stored.Fixed = earlier.stored.Fixed.Common(k.stored.Fixed)
 	}
@@ -198,17 +198,17 @@ func (p *replayer) cannotReplay(test run.Test, kept findings.Kept, isAccepted bo
 	case isRefused:
 		p.omit(kept, "its test now writes a file of the user")
 		if !isAccepted {
-			p.aside = p.aside.Plus(account.OfAside(account.MayFail, 1))
+			p.asideRuns = p.asideRuns.Plus(account.OfSetAside(account.MayFail, 1))
 		}
 	case p.env.ctx.Err() == nil:
-		p.env.problem(err)
+		p.env.reportErrors(err)
 	}
 }
 
 // omit says why a file is not replayed, and keeps that for the reports and the merge of the shards.
 func (p *replayer) omit(kept findings.Kept, why string) {
 	p.env.printf("not replayed: %s: %s\n", ShortPath(kept.Path), why)
-	p.omitted.AddGap("the failure of "+filepath.Base(kept.Path), why)
+	p.notReplayed.AddGap("the failure of "+filepath.Base(kept.Path), why)
 }
 
 // noteMissingFlags notes that a passing replay does not prove a fix if the search lacks flags with which the failure
@@ -229,7 +229,7 @@ func (p *replayer) noteMissingFlags(kept findings.Kept) {
 		return
 	}
 	name, why := filepath.Base(kept.Path), "it was found with"+flags
-	p.aside.AddGap("the failure of "+name, why)
+	p.asideRuns.AddGap("the failure of "+name, why)
 	if filepath.Dir(kept.Path) == p.env.Folder {
 		p.env.Recorder.Stale(name, why)
 	}
@@ -249,7 +249,7 @@ func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Na
 	f := findingOf(test, r.Outcome.Failure, r.Choices)
 	f.Known, f.File, f.Replay = true, r.Path, p.env.replayCommand(r.Path)
 	f.Variables = p.env.With.SecretNames(p.env.Args)
-	findPage(&f)
+	attachHTMLReport(&f)
 	if r.File.ShrunkFrom == 0 && len(r.File.Choices) > 0 && !p.env.Suite.IsEnumerated(r.File.Choices) {
 		f.Remark = notShrunk + "the file has the run as it was found"
 	}
@@ -258,19 +258,19 @@ func (p *replayer) findingOf(test run.Test, r findings.Replayed, a *narrative.Na
 		if r.Verdict != explore.Identical { // The run differs from the file, so it is not known which choices matter.
 			r.File.Choices, r.File.ShrunkFrom = r.Choices, 0
 		}
-		writeCluster(p.env, &f, r.Kept, *a)
+		writeClusterFiles(p.env, &f, r.Kept, *a)
 	}
-	p.env.weigh(test, &f)
+	p.env.noteIfDoubtful(test, &f)
 	p.env.warn(p.env.Suite.Describe(&f))
 	return f
 }
 
-// testOfKept returns the test to which a stored failure belongs, set up to replay that failure, and the scenario under
-// which the search knows the test. A failure that was found in subtests, by -run TestX/sub, belongs to the whole test,
-// too.
-func testOfKept(all []run.Test, kept string) (test run.Test, scenario string, ok bool) {
+// testOfStored returns the test to which a stored failure belongs, set up to replay that failure, and the scenario
+// under which the search knows the test. A failure that was found in subtests, by -run TestX/sub, belongs to the whole
+// test, too.
+func testOfStored(all []run.Test, kept string) (test run.Test, scenario string, ok bool) {
 	path, name, _ := TestOf(kept)
-	owner := topOf(lastMember(name))
+	owner := rootTest(lastTestOfGroup(name))
 	for _, wanted := range []string{name, owner} {
 		for _, test := range all {
 			if test.Package.Path == path && test.Name == wanted {
@@ -286,10 +286,10 @@ func testOfKept(all []run.Test, kept string) (test run.Test, scenario string, ok
 // accepted file, by path.
 func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[string]string) {
 	kept, unreadable := findings.Read(folder)
-	p.env.problem(unreadable...)
+	p.env.reportErrors(unreadable...)
 	for _, k := range acceptedFirst(kept, accepted) {
 		part := slices.IndexFunc(all, func(test run.Test) bool { return isPartOf(test, k.File.Scenario) })
-		switch test, scenario, ok := testOfKept(all, k.File.Scenario); {
+		switch test, scenario, ok := testOfStored(all, k.File.Scenario); {
 		case p.env.ctx.Err() != nil, p.env.needsOwnBuild(all, k):
 		case ok:
 			p.replayOne(test, scenario, k, accepted[k.Path])
@@ -307,15 +307,15 @@ func (p *replayer) replayFolder(folder string, all []run.Test, accepted map[stri
 // isPartOf reports whether a test selects some subtests of the test to which the failure of a scenario belongs.
 func isPartOf(test run.Test, scenario string) bool {
 	path, name, _ := TestOf(scenario)
-	return test.Package.Path == path && topOf(test.Name) == topOf(lastMember(name))
+	return test.Package.Path == path && rootTest(test.Name) == rootTest(lastTestOfGroup(name))
 }
 
 // acceptInSubtests makes an accepted failure known to the search of some subtests of its test. The replay would run
 // other subtests, too, so it is made only if nothing else shows where the lines of the failure are now.
 func (p *replayer) acceptInSubtests(part run.Test, kept findings.Kept, reason string) {
-	k := newKnown(part.Package, part.Package.Path+"."+topOf(part.Name), kept, reason)
+	k := newKnown(part.Package, part.Package.Path+"."+rootTest(part.Name), kept, reason)
 	k.unselected = true
-	p.known, p.lost = append(p.known, k), append(p.lost, k)
+	p.known, p.unreproduced = append(p.known, k), append(p.unreproduced, k)
 	if !k.stored.MayHaveMoved() || hasNoSchedule(kept) {
 		return
 	}
@@ -339,10 +339,10 @@ func acceptedFirst(kept []findings.Kept, accepted map[string]string) []findings.
 // of the file. It is not ok if the file needs servers and the search has none, because a setup command that only a file
 // names is never run.
 func (p *replayer) forKept(test run.Test, kept findings.Kept) (_ run.Test, ok bool) {
-	recorded, err := run.WithOf(kept.File)
+	recorded, err := run.RecordedServers(kept.File)
 	switch {
 	case err != nil:
-		p.env.problem(fmt.Errorf("%s: %w", kept.Path, err))
+		p.env.reportErrors(fmt.Errorf("%s: %w", kept.Path, err))
 		return test, false
 	case !recorded.IsSet():
 		test.With = nil

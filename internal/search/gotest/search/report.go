@@ -62,9 +62,9 @@ func (r *reducer) explainer() explain.Explainer {
 // foundFailure is a failure of the search before it is reduced.
 type foundFailure struct {
 	explore.Found
-	scenario string
-	runs     int      // the number of runs of the scenario
-	also     []string // other tests that fail at the same place of the program
+	scenario   string
+	runs       int      // the number of runs of the scenario
+	otherTests []string // other tests that fail at the same place of the program
 	// variants has the failures of the test that differ from this failure only in their verdict.Operations.
 	variants []*foundFailure
 }
@@ -72,11 +72,11 @@ type foundFailure struct {
 // add adds a test that fails at the same place. The failure with the fewest steps is the one to report.
 func (f *foundFailure) add(test run.Test, found explore.Found, report explore.Report) {
 	if found.Outcome.Steps >= f.Outcome.Steps {
-		f.also = append(f.also, test.Name)
+		f.otherTests = append(f.otherTests, test.Name)
 		return
 	}
 	_, name, _ := TestOf(f.scenario)
-	f.also = append(f.also, name)
+	f.otherTests = append(f.otherTests, name)
 	f.Found, f.scenario, f.runs = found, report.Scenario, report.Runs
 }
 
@@ -98,7 +98,7 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 			}) {
 				continue // A test that runs after other tests also has their failures.
 			}
-			if first := r.swappedIn(all, report.Scenario, cause); first != nil {
+			if first := r.findSwappedRace(all, report.Scenario, cause); first != nil {
 				first.addSwapped(test, found, report)
 				continue
 			}
@@ -112,7 +112,7 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 			// whatever servers they test.
 			isCheck := cause.Invariant && cause.Who == nodes.TestName && test.Races == ""
 			if explain.KindOf(cause, nil) <= explain.Leak && !verdict.InTestCode(cause) && !isCheck {
-				place := idIn(test.Package.Path, test, cause)
+				place := failureIDIn(test.Package.Path, test, cause)
 				if first := byPlace[place]; first != nil {
 					first.add(test, found, report)
 					continue
@@ -157,13 +157,13 @@ func (r *reducer) reportAll(reports []explore.Report) (all []explain.Finding) {
 			all = append(all, k.report())
 		}
 	}
-	r.replayer.nameUnseen()
+	r.replayer.printUnseenAccepted()
 	slices.SortFunc(all, func(a, b explain.Finding) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.File, b.File))
 	})
 	began, total := time.Now(), r.timeForReports()
 	r.progress.failures = len(found)
-	stop := r.env.sayProgress(r.progress.String)
+	stop := r.env.logProgress(r.progress.String)
 	spent := func() time.Duration { return time.Since(began) - r.overtime }
 	reduced := r.reduceAll(found, total, spent)
 	left := func() time.Duration { return total - spent() }
@@ -202,7 +202,7 @@ func (r *reducer) testFor(found *foundFailure) run.Test {
 	if r.env.postpones(test, cause) {
 		test.MayBeTimeout, test.Postpones = nil, nil
 	}
-	return r.env.forFailure(test, cause)
+	return r.env.withBinaryFor(test, cause)
 }
 
 // report reduces a failure within the time limit, writes its file and tries it with plain go test. It first tries the
@@ -210,7 +210,7 @@ func (r *reducer) testFor(found *foundFailure) run.Test {
 func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []overlay.Taken) explain.Finding {
 	test, cause := r.testFor(found), found.Outcome.Failure
 	f := findingOf(test, cause, nil)
-	f.Times, f.Runs, f.Also = found.Times, found.runs, found.also
+	f.Times, f.Runs, f.Also = found.Times, found.runs, found.otherTests
 	if cause.Blocked || test.IsHalted() { // The run was ended from outside, or no further run may start (IsHalted).
 		return r.withoutFile(f, test, found.Found)
 	}
@@ -257,7 +257,7 @@ func (r *reducer) report(found *foundFailure, limit time.Duration, earlier []ove
 	f.Operations = verdict.OperationsOf(e.Cause)
 	f.Undescribed = r.env.ctx.Err() != nil && !e.Narrative.Run.Ran
 	describe(&f, e.Narrative, e.File.Choices)
-	r.env.weigh(test, &f)
+	r.env.noteIfDoubtful(test, &f)
 	r.keep(&f, test, e, reduced, limit)
 	r.env.warn(r.env.Suite.Describe(&f))
 	if !test.Cluster {
@@ -272,17 +272,17 @@ func (r *reducer) withoutFile(f explain.Finding, test run.Test, found explore.Fo
 		f.Remark = "neither repeated nor shrunk: " + sourcetree.ErrHalted.Error()
 	}
 	f.Replay = r.learning.repeatCommand(test, found)
-	r.env.weigh(test, &f)
+	r.env.noteIfDoubtful(test, &f)
 	return f
 }
 
 // keep writes the files of a finding. For a reduced failure, it also measures within the time limit how often the
 // failure occurs.
 func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation, reduced bool, limit time.Duration) {
-	stored := r.env.identifying(test, e.Cause)
+	stored := r.env.failureSettings(test, e.Cause)
 	stored.Rate, stored.Busy, stored.Lines = settings.Rate{Failed: f.Times, Runs: f.Runs}, r.env.Busy, linesOf(e, *f)
 	for _, name := range f.Also {
-		stored.Also = append(stored.Also, topOf(lastMember(name)))
+		stored.Also = append(stored.Also, rootTest(lastTestOfGroup(name)))
 	}
 	if r.env.traits.AreGoTests {
 		stored.Samples = r.samples.of(test.Package, e.Cause)
@@ -306,8 +306,8 @@ func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation,
 	}
 }
 
-// identifying returns the settings that a failure file needs to be replayed, and to be recognized after an edit.
-func (e *env) identifying(test run.Test, cause *explore.Failure) settings.Config {
+// failureSettings returns the settings that a failure file needs to be replayed, and to be recognized after an edit.
+func (e *env) failureSettings(test run.Test, cause *explore.Failure) settings.Config {
 	places := evidence.Places(test.Package.Module, verdict.IdentityOf(test.Package, cause).Positions())
 	args := e.With.PublicArgs(e.Args)
 	return settings.Config{Tags: e.Tags, Short: e.Short, Args: args, Places: places, WholeMessage: true}
@@ -400,8 +400,8 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 	}
 	// Unplaced identifies the failure without its line numbers. Operations has the operations of ops.Check that it
 	// concerns.
-	f.Unplaced, f.Operations = verdict.Unplaced(test.Package, cause), verdict.OperationsOf(cause)
-	nameNeighbors(&f, records.Log{})
+	f.Unplaced, f.Operations = verdict.WithoutLine(test.Package, cause), verdict.OperationsOf(cause)
+	attributeToMember(&f, records.Log{})
 	return f
 }
 
@@ -410,7 +410,7 @@ func findingOf(test run.Test, cause *explore.Failure, choices explore.Choices) e
 // Timing only if it needs a long delay.
 func describe(f *explain.Finding, a narrative.Narrative, choices explore.Choices) {
 	f.Describe(a)
-	nameNeighbors(f, a.Run.Records)
+	attributeToMember(f, a.Run.Records)
 	anomaly := a.Statements != nil && a.Statements.Anomaly != ""
 	if anomaly && f.Kind == explain.Timing && !gotest.NeedsLongDelay(choices) {
 		f.Kind = explain.WrongResult

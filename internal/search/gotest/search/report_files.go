@@ -35,15 +35,15 @@ func (r *reducer) write(f *explain.Finding, e explain.Explanation, stored settin
 	folder := cmp.Or(r.env.Folder, e.Test.Package.FailureFolder(WorkingFolder()))
 	path, err := r.replayer.recorder.write(findings.PathIn(folder, file), file)
 	if err != nil {
-		r.env.problem(err)
+		r.env.reportErrors(err)
 		return
 	}
 	if r.env.Folder == "" {
-		r.env.warn(findings.IgnorePages(folder))
+		r.env.warn(findings.GitignorePages(folder))
 	}
 	f.File, f.Replay, f.Variables = path, r.env.replayCommand(path), r.env.With.SecretNames(r.env.Args)
 	r.keepDisks(f, e)
-	writeCluster(r.env, f, findings.Kept{Path: f.File, File: e.File}, e.Narrative)
+	writeClusterFiles(r.env, f, findings.Kept{Path: f.File, File: e.File}, e.Narrative)
 }
 
 // keepDisks writes the disks of a cluster, as the power cuts of a failure leave them, beside its file: an ordinary
@@ -55,16 +55,16 @@ func (r *reducer) keepDisks(f *explain.Finding, e explain.Explanation) {
 	folder := findings.Beside(f.File, ".disks")
 	keep := run.Options{Chooser: choice.NewReplayer(e.File.Choices, nil), Keep: folder}
 	if _, err := e.Test.Run(r.env.ctx, keep); err != nil {
-		r.env.problem(fmt.Errorf("keep the disks of a failure: %w", err))
+		r.env.reportErrors(fmt.Errorf("keep the disks of a failure: %w", err))
 		return
 	}
 	// Keep the disks out of git: they may be large, and can be recreated from the failure file.
-	r.env.problem(os.WriteFile(filepath.Join(folder, ".gitignore"), []byte("*\n"), 0o600))
+	r.env.reportErrors(os.WriteFile(filepath.Join(folder, ".gitignore"), []byte("*\n"), 0o600))
 	f.Disks = ShortPath(folder)
 }
 
-// writeCluster writes the space-time diagram of a cluster's failure, and the output of its nodes, beside its file.
-func writeCluster(env *env, f *explain.Finding, kept findings.Kept, a narrative.Narrative) {
+// writeClusterFiles writes the space-time diagram of a cluster's failure, and the output of its nodes, beside its file.
+func writeClusterFiles(env *env, f *explain.Finding, kept findings.Kept, a narrative.Narrative) {
 	if a.Cluster == nil || a.Cluster.Outcome.Failure == nil {
 		return
 	}

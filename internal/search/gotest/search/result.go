@@ -143,8 +143,8 @@ type Searchable struct {
 	NeedsLinux bool `json:"needs_linux,omitempty"`
 	Missing    bool `json:"-"` // the test has not started, or has no such subtest
 
-	skippedRuns    int  // how many runs, among Runs and Earlier, were skipped by the test or not judged
-	lacksAloneRuns bool // the test has one schedule, and the time has ended before enoughAloneRuns
+	skippedRuns       int  // how many runs, among Runs and Earlier, were skipped by the test or not judged
+	hasTooFewSoloRuns bool // the test has one schedule, and the time has ended before enoughAloneRuns
 }
 
 // count returns the number of tests that the entry stands for.
@@ -168,19 +168,19 @@ func (s Searchable) skippedCases() (cases []findings.Case) {
 	return cases
 }
 
-// topOf returns the name of a test without its subtests.
-func topOf(test string) string { return strings.Split(test, "/")[0] }
+// rootTest returns the name of a test without its subtests.
+func rootTest(test string) string { return strings.Split(test, "/")[0] }
 
 // setStatuses gives each test its status.
 func (r Result) setStatuses() {
 	failed := map[string]bool{}
 	for _, f := range r.Findings {
 		for _, test := range append([]string{f.Test}, f.Also...) {
-			failed[f.Package+"."+topOf(test)] = true
+			failed[f.Package+"."+rootTest(test)] = true
 		}
 	}
 	for i, s := range r.Tests {
-		r.Tests[i].Status = s.status(failed[s.Package+"."+topOf(s.Test)])
+		r.Tests[i].Status = s.status(failed[s.Package+"."+rootTest(s.Test)])
 	}
 }
 
@@ -207,11 +207,11 @@ func (r Result) nameSubtests() {
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		if part := parts[f.Package+"."+gotest.NameOf(f.Test)]; part != nil {
-			f.Test, f.Subtest, part.Status = topOf(f.Test), part.Test, HasFailed
+			f.Test, f.Subtest, part.Status = rootTest(f.Test), part.Test, HasFailed
 		}
 		for j, test := range f.Also {
 			if parts[f.Package+"."+gotest.NameOf(test)] != nil {
-				f.Also[j] = topOf(test)
+				f.Also[j] = rootTest(test)
 			}
 		}
 	}
@@ -256,7 +256,7 @@ func (r Result) describeInexact() string {
 func (r Result) describeFewSeeds(seeds int) string {
 	stopped := func(s Searchable) bool {
 		// Coverage.Hardly counts the under-explored tests.
-		return s.Runs >= seeds && !s.Orders.neverSuffice() && Result{Tests: []Searchable{s}}.Coverage().Hardly > 0
+		return s.Runs >= seeds && !s.Orders.cannotCountAsSearched() && Result{Tests: []Searchable{s}}.Coverage().Hardly > 0
 	}
 	if seeds >= enoughRuns || !slices.ContainsFunc(r.Tests, stopped) {
 		return ""
@@ -294,7 +294,7 @@ func JSON(out io.Writer, r Result) (err error) {
 			explain.Finding
 			LikelyIn string `json:"likely_in"` // always empty; released versions have guessed "product" or "test"
 			Evidence string `json:"evidence,omitempty"`
-		}{"failure", isNote(f), f, "", f.Evidence()}))
+		}{"failure", isNote(f), f, "", f.TimingHint()}))
 	}
 	demanded, _ := assertions.Split(r.Assertions)
 	for _, a := range demanded {
@@ -351,7 +351,7 @@ func (r Result) Report() findings.Report {
 	}
 	failed := map[string]bool{}
 	for _, f := range r.Findings {
-		f = f.AsPosted()
+		f = f.AsPublishedInCI()
 		test := f.Package + "." + f.Test
 		c := findings.Case{
 			Class: f.Package, Name: f.Test, Verdict: findings.Failed, Kind: f.Kind.String(), Message: f.Message,

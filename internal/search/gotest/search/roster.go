@@ -24,23 +24,23 @@ type roster struct {
 	env   *env
 	build *Build
 
-	selected     map[string][]string        // the top-level tests of all shards, by package, in the order of the source
-	tests        map[string]run.Test        // the tests that can be searched, by scenario
-	examined     map[string]run.Baseline    // the baselines of the tests that can be searched
-	orders       map[string]Orders          // how far the enumeration of each test's interleavings has come
-	enumerated   map[string][]explore.Found // the failures of each test's enumeration
-	passed       map[string]int             // the random runs that have passed during each test's enumeration
-	reports      []Report                   // the reports of the tests' searches
-	tally        assertions.Tally
-	examples     account.Account // a "not checked" line for each Example and fuzz target
-	accounted    []Searchable    // the tests whose outcome is known
-	excluded     int             // the number of tests and packages that are not searched
-	undecided    int             // the number of tests without a verdict
-	unchecked    []string        // tests that could not run, and that go test skips
-	triedPlainly int             // the number of tests that have not passed under plain go test; see maxPlain
-	plainBuilds  explain.PlainBuilds
-	broken       []*candidate // tests that fail in every run, and await a control run
-	said         []string     // the topics that sayOnce has printed
+	selected         map[string][]string        // the top-level tests of all shards, by package, in the order of the source
+	tests            map[string]run.Test        // the tests that can be searched, by scenario
+	baselineOf       map[string]run.Baseline    // the baselines of the tests that can be searched
+	orders           map[string]Orders          // how far the enumeration of each test's interleavings has come
+	enumerated       map[string][]explore.Found // the failures of each test's enumeration
+	passed           map[string]int             // the random runs that have passed during each test's enumeration
+	reports          []Report                   // the reports of the tests' searches
+	tally            assertions.Tally
+	examples         account.Account // a "not checked" line for each Example and fuzz target
+	outcomes         []Searchable    // the tests whose outcome is known
+	excluded         int             // the number of tests and packages that are not searched
+	undecided        int             // the number of tests without a verdict
+	unchecked        []string        // tests that could not run, and that go test skips
+	plainRunFailures int             // the number of tests that have not passed under plain go test; see maxPlain
+	plainBuilds      explain.PlainBuilds
+	broken           []*candidate // tests that fail in every run, and await a control run
+	said             []string     // the topics that sayOnce has printed
 }
 
 var errNoPackage = errors.New("none of these packages can be searched")
@@ -73,12 +73,12 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 		}
 		for _, name := range names {
 			switch {
-			case gotest.Skips(r.env.Without, topOf(name)): // Without is the pattern of -skip
+			case gotest.Skips(r.env.Without, rootTest(name)): // Without is the pattern of -skip
 			case r.env.traits.AreGoTests && !strings.HasPrefix(name, "Test"):
-				r.examples.AddGap(topOf(name), "only go test runs Examples and fuzz targets")
+				r.examples.AddGap(rootTest(name), "only go test runs Examples and fuzz targets")
 			default:
 				all = append(all, r.build.Test(p, name))
-				if name == topOf(name) {
+				if name == rootTest(name) {
 					r.selected[p.Path] = append(r.selected[p.Path], name)
 				}
 			}
@@ -100,7 +100,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 	case len(all) == 0:
 		return nil, fmt.Errorf("no %s matches %q", r.env.traits.Noun, r.env.Pattern)
 	// env.group names tests that are searched together in one process, if there are any.
-	case len(all) < len(gotest.Neighbors(r.env.group)):
+	case len(all) < len(gotest.GroupMembers(r.env.group)):
 		return nil, fmt.Errorf("one of the tests %s no longer exists", r.env.group)
 	}
 	return r.env.asGroup(all), nil
@@ -110,7 +110,7 @@ func (r *roster) listTests() (all []run.Test, _ error) {
 // in its source.
 func (r *roster) unlisted(p gotest.Package, err error) {
 	names := slices.DeleteFunc(gotest.Select(r.env.Pattern, p.DeclaredTests()), func(name string) bool {
-		return gotest.Skips(r.env.Without, topOf(name))
+		return gotest.Skips(r.env.Without, rootTest(name))
 	})
 	whole := Searchable{Package: p.Path, Tests: len(names)}
 	if errors.Is(err, run.ErrSkipsAll) {
@@ -119,7 +119,7 @@ func (r *roster) unlisted(p gotest.Package, err error) {
 	}
 	whole.Reason, whole.NeedsLinux = err.Error(), portable.Refused(err)
 	if r.env.ctx.Err() == nil { // The package may fail under go test, too.
-		whole.Account = account.OfAside(account.BrokenPackage, 1)
+		whole.Account = account.OfSetAside(account.BrokenPackage, 1)
 	}
 	r.exclude(whole)
 }
@@ -130,7 +130,7 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 	r.env.printf("%s", r.build.localhost.Notices())
 	for _, c := range examined {
 		test, b := c.test, *c.baseline
-		r.noteSeen(test, b)
+		r.reportBaseline(test, b)
 		if b.Obstacle == run.AlwaysFails {
 			hasControl := r.canTryPlainly(test, b) || len(r.earlierTests(test, b)) > 0
 			if r.env.Wanted == nil && len(r.enumerated[test.ScenarioName()]) == 0 && hasControl {
@@ -152,13 +152,13 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 		test.EndsAll = b.EndsAll && (r.env.Wanted == nil || r.env.Leaks) || r.env.Leaks && len(b.Left) > 0
 		name := test.ScenarioName()
 		// b.EndsAll means that the baseline has leaked no goroutine. With test.EndsAll, a leak is a failure.
-		r.tests[name], r.examined[name] = test, b
+		r.tests[name], r.baselineOf[name] = test, b
 		if b.Found != nil && b.Steps == 0 { // no run has passed, so a search would have no limits
 			r.admitWithoutRuns(test)
 			continue
 		}
 		searched = append(searched,
-			Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.part, b.Found != nil, c.suspected})
+			Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.isSubtest, b.Found != nil, c.suspected})
 	}
 	return searched
 }
@@ -190,7 +190,7 @@ func likelyCause(test run.Test, b run.Baseline) string {
 // obstructed accounts for a test that cannot be searched, and reports the cause and the remedy.
 func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	excluded := searchableOf(test, b)
-	excluded.Reason, excluded.Missing = b.Problem, b.Obstacle == run.NoRun
+	excluded.Reason, excluded.Missing = b.Problem, b.Obstacle == run.CannotStart
 	switch b.Obstacle {
 	case run.Skips:
 		r.skip(excluded, withRemedy(cmp.Or(b.Problem, run.NoReason), b))
@@ -203,7 +203,7 @@ func (r *roster) obstructed(test run.Test, b run.Baseline) {
 	case run.NeedsLinux:
 		excluded.NeedsLinux = true
 	case run.NewerLibrary:
-		r.env.problem(fmt.Errorf("%s: %s", test.ScenarioName(), b.Problem))
+		r.env.reportErrors(fmt.Errorf("%s: %s", test.ScenarioName(), b.Problem))
 	default:
 	}
 	if b.OwnCluster && r.env.traits.AreGoTests {
@@ -218,7 +218,7 @@ const maxExcluded = 30
 
 // exclude notes why a test, or a whole package, is not searched, and prints it.
 func (r *roster) exclude(excluded Searchable) {
-	r.accounted = append(r.accounted, excluded)
+	r.outcomes = append(r.outcomes, excluded)
 	r.excluded++
 	switch {
 	case r.excluded <= maxExcluded:
@@ -232,7 +232,7 @@ func searchableOf(test run.Test, e run.Baseline) Searchable {
 	return Searchable{
 		Package: test.Package.Path, Test: test.Name, Notes: e.Notes, Seconds: e.Took.Seconds(), Left: e.Left,
 		Alone: e.Alone, SkippedSubtests: e.Skipped, Inexact: e.Inexact, RealSockets: e.RealSockets,
-		Account: e.Aside(),
+		Account: e.SetAsideRuns(),
 	}
 }
 
@@ -241,10 +241,10 @@ const (
 	tooSlowAdvice = ", which is all that was left for it; use a longer --for, or select it with --run"
 )
 
-// outOfTime prints how many tests were left out for lack of time. resumes says that the next search will begin with
-// them.
-func (r *roster) outOfTime(resumes bool) {
-	tests := len(slices.DeleteFunc(slices.Clone(r.accounted), func(t Searchable) bool { return t.Reason != noTime }))
+// printOutOfTime prints how many tests were left out for lack of time. resumes says that the next search will begin
+// with them.
+func (r *roster) printOutOfTime(resumes bool) {
+	tests := len(slices.DeleteFunc(slices.Clone(r.outcomes), func(t Searchable) bool { return t.Reason != noTime }))
 	if tests == 0 {
 		return
 	}
@@ -259,7 +259,7 @@ func (r *roster) outOfTime(resumes bool) {
 // skip notes a test, or a whole package, that skips itself.
 func (r *roster) skip(skipped Searchable, reason string) {
 	skipped.Skipped, skipped.Reason = true, skipReason(reason)
-	r.accounted = append(r.accounted, skipped)
+	r.outcomes = append(r.outcomes, skipped)
 }
 
 func skipReason(logged string) string { return "skipped: " + cmp.Or(logged, run.NoReason) }
@@ -271,15 +271,15 @@ const maxSkipped = 5
 // successes.
 func (r *roster) reportSkipped() {
 	var lines []string
-	for _, one := range r.accounted {
+	for _, one := range r.outcomes {
 		if one.Skipped {
 			lines = append(lines, r.env.traits.Name(one)+": "+one.Reason)
 		}
 	}
 	tests := len(lines)
-	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
-		for _, skip := range r.examined[name].Skipped {
-			reason := withRemedy(skipReason(skip.Reason), r.examined[name])
+	for _, name := range slices.Sorted(maps.Keys(r.baselineOf)) {
+		for _, skip := range r.baselineOf[name].Skipped {
+			reason := withRemedy(skipReason(skip.Reason), r.baselineOf[name])
 			lines = append(lines, r.tests[name].Package.Path+"."+skip.Test+": "+reason)
 		}
 	}
@@ -299,9 +299,9 @@ func (r *roster) reportSkipped() {
 	}
 }
 
-// excuseSkips reports whether all tests that --changed-since has selected skip themselves, and prints that. Such a
+// skipsAreExcused reports whether all tests that --changed-since has selected skip themselves, and prints that. Such a
 // search passes, like the search of a change that affects no test.
-func (r *roster) excuseSkips() bool {
+func (r *roster) skipsAreExcused() bool {
 	if !r.onlySkips() {
 		return false
 	}
@@ -312,20 +312,20 @@ func (r *roster) excuseSkips() bool {
 }
 
 func (r *roster) onlySkips() bool {
-	return r.env.Changed != "" && !slices.ContainsFunc(r.accounted, func(s Searchable) bool { return !s.Skipped })
+	return r.env.Changed != "" && !slices.ContainsFunc(r.outcomes, func(s Searchable) bool { return !s.Skipped })
 }
 
-// unexamined accounts for a test whose first runs have not ended.
-func (r *roster) unexamined(c *candidate) {
+// noteUnexamined accounts for a test whose first runs have not ended.
+func (r *roster) noteUnexamined(c *candidate) {
 	if name := c.test.ScenarioName(); r.orders[name].Count+len(r.enumerated[name]) > 0 {
 		r.admitWithoutRuns(c.test)
 		return
 	}
 	test := Searchable{Package: c.test.Package.Path, Test: c.test.Name, Reason: noTime}
-	test.Account = r.env.withoutTurn(c)
+	test.Account = r.env.unfinishedAccount(c)
 	if c.baseline != nil {
 		c.baseline = new(c.baseline.Plus(test.Account))
-		test.Account = c.baseline.Aside()
+		test.Account = c.baseline.SetAsideRuns()
 	}
 	if r.env.ctx.Err() != nil {
 		test.Reason = "the search was interrupted"
@@ -333,14 +333,14 @@ func (r *roster) unexamined(c *candidate) {
 		r.obstructed(c.test, *c.baseline)
 		return
 	}
-	r.nameDoubts(c.test, test.Account)
-	r.accounted = append(r.accounted, test)
+	r.reportIfUndecided(c.test, test.Account)
+	r.outcomes = append(r.outcomes, test)
 }
 
 // account records how much a test was searched. It also adds the failures of the test's baseline and enumeration to the
 // report, where they replace equal failures of random runs.
 func (r *roster) account(report *Report, known knownFailures) {
-	baseline := r.examined[report.Scenario]
+	baseline := r.baselineOf[report.Scenario]
 	report.Runs += r.passed[report.Scenario]
 	unseeded := r.enumerated[report.Scenario]
 	if baseline.Found != nil {
@@ -349,14 +349,14 @@ func (r *roster) account(report *Report, known knownFailures) {
 	report.addUnseeded(r.tests[report.Scenario], unseeded)
 	searched := searchableOf(r.tests[report.Scenario], baseline)
 	if r.env.traits.HasGroups {
-		searched.Test = lastMember(searched.Test)
+		searched.Test = lastTestOfGroup(searched.Test)
 	}
 	// Alone means that no other goroutine has run beside the test, and Interacts that some run had concurrency.
 	searched.Alone = searched.Alone && !report.Progress.Interacts
 	searched.Runs, searched.Earlier = report.Runs, report.earlier
 	searched.Account = r.accountOf(report, unseeded)
 	searched.skippedRuns = report.Progress.Unchecked
-	searched.lacksAloneRuns = searched.Alone && len(report.Found) == 0 &&
+	searched.hasTooFewSoloRuns = searched.Alone && len(report.Found) == 0 &&
 		searched.checkedRuns() < min(enoughAloneRuns, cmp.Or(r.env.Seeds, enoughAloneRuns))
 	searched.Throttled, searched.Orders = report.Progress.Throttled, r.orders[report.Scenario]
 	if r.env.traits.Unjudged != nil && len(report.Found) == 0 {
@@ -377,10 +377,10 @@ func (r *roster) account(report *Report, known knownFailures) {
 		r.env.printf("not searched to the end: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
 	case searched.inDoubt() && len(report.Unknown) == 0:
 		searched.Reason = searched.Account.Doubts()
-		r.noVerdict(searched)
+		r.printNoVerdict(searched)
 	case report.Runs > 0 && searched.Orders.Count == 0 && searched.Account.Count(account.Inconclusive) == report.Runs:
 		searched.Reason = "each of its runs has a check that is undecided"
-		r.noVerdict(searched)
+		r.printNoVerdict(searched)
 	case searched.Account.Passed+searched.Orders.Count+len(report.Unknown) == 0 && known.areAccepted(report.Report):
 		searched.Reason = "each of its runs has an accepted failure"
 		r.env.printf("not searched: %s: %s\n", r.env.traits.Name(searched), searched.Reason)
@@ -388,7 +388,7 @@ func (r *roster) account(report *Report, known knownFailures) {
 		searched.Reason = noTime
 	default:
 		for _, unknown := range report.Unknown {
-			r.env.problem(fmt.Errorf("%s: there are runs without a result: %s", report.Scenario, unknown))
+			r.env.reportErrors(fmt.Errorf("%s: there are runs without a result: %s", report.Scenario, unknown))
 		}
 	}
 	switch {
@@ -403,7 +403,7 @@ func (r *roster) account(report *Report, known knownFailures) {
 	case searched.Throttled > searched.checkedRuns():
 		r.env.printf("%s: %s\n", r.env.traits.Name(searched), searched.describeThrottled())
 	}
-	r.accounted = append(r.accounted, searched)
+	r.outcomes = append(r.outcomes, searched)
 }
 
 // addUnseeded adds the failing runs of a baseline or an enumeration, which have no seed. Each replaces the random runs
@@ -439,16 +439,16 @@ func (s Searchable) describeThrottled() string {
 // maxLeft is the most source locations of leaked goroutines that are printed.
 const maxLeft = 10
 
-// leftBehind prints the source locations of the goroutines that tests leave behind in every run. Unless --leaks is
-// given, nothing else reports them.
-func (r *roster) leftBehind(examined []*candidate) {
+// printLeftGoroutines prints the source locations of the goroutines that tests leave behind in every run. Unless
+// --leaks is given, nothing else reports them.
+func (r *roster) printLeftGoroutines(examined []*candidate) {
 	if r.env.Leaks || !r.env.Verbose { // See promisingFlags.
 		return
 	}
 	tests := map[string][]string{} // by place
 	var places []string
 	for _, c := range examined {
-		for _, place := range r.examined[c.test.ScenarioName()].Left {
+		for _, place := range r.baselineOf[c.test.ScenarioName()].Left {
 			place = c.test.Package.Path + ": " + place
 			if tests[place] == nil {
 				places = append(places, place)

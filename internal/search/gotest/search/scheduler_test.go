@@ -75,7 +75,7 @@ func TestATestWithOneScheduleNeedsOnlyAFewRuns(t *testing.T) {
 func TestWhatCheckedNothingIsNoPass(t *testing.T) {
 	_, err := concluded(t, run.Baseline{Obstacle: run.Skips}, run.Baseline{OnlySkips: true})
 	require.EqualError(t, err, "none of these tests can be searched")
-	for _, obstacle := range []run.Obstacle{run.NoRun, run.TooSlow, run.Differs} {
+	for _, obstacle := range []run.Obstacle{run.CannotStart, run.TooSlow, run.Differs} {
 		// OwnCluster means that the test uses package sim/cluster, so plain go test skips it.
 		_, err = concluded(t, run.Baseline{}, run.Baseline{Obstacle: obstacle, Problem: "x", OwnCluster: true})
 		require.ErrorContains(t, err, "could not run, and go test skips such tests: example.com/a.TestB")
@@ -86,7 +86,7 @@ func TestDeterminismSummaryCountsOnlyTestsWhoseRunsWereCompared(t *testing.T) {
 	var all []*candidate
 	for _, b := range []run.Baseline{
 		{}, {}, {Obstacle: run.Differs}, {Obstacle: run.Skips}, {Obstacle: run.Skips}, {Found: &explore.Found{}},
-		{Obstacle: run.NoRun},
+		{Obstacle: run.CannotStart},
 	} {
 		all = append(all, &candidate{baseline: &b})
 	}

@@ -84,7 +84,7 @@ func TestGoroutinesThatLeakInEveryRunAreReported(t *testing.T) {
 			all = append(all, &candidate{test: test, baseline: b})
 		}
 		s.roster.admit(all)
-		s.roster.leftBehind(all)
+		s.roster.printLeftGoroutines(all)
 		said := strings.Contains(out.String(), "\n  example.com/a: "+place+", by TestA and 1 more test\n")
 		require.Equal(t, !leaks, said, out.String())
 		require.Equal(t, leaks, s.roster.tests["example.com/a.TestA"].EndsAll, "a leak is a failure then")
@@ -100,7 +100,7 @@ func TestStoredFailuresOfSubtestsBelongToTheirTest(t *testing.T) {
 		"example.com/a.TestY/one": "example.com/a.TestY/one", "example.com/a.TestY/two": "",
 		"example.com/a.TestXY/sub": "", "example.com/b.TestX/sub": "", "registration-storm": "",
 	} {
-		test, scenario, ok := testOfKept(all, kept)
+		test, scenario, ok := testOfStored(all, kept)
 		require.Equal(t, want, scenario, kept)
 		require.Equal(t, want != "", ok, kept)
 		if ok {
@@ -131,7 +131,7 @@ func TestFailuresAtTheSameProductLineAreOneFinding(t *testing.T) {
 	require.Len(t, all, 1+3+2+3)
 	require.Equal(t, "no end at a_test.go:5", all[5].Outcome.Failure.Key, "a hang comes before failed checks")
 	require.Equal(t, "panic at a.go:7", all[0].Outcome.Failure.Key, "a crash of the program comes first")
-	require.Equal(t, []string{"TestB", "TestC"}, all[0].also)
+	require.Equal(t, []string{"TestB", "TestC"}, all[0].otherTests)
 	require.Equal(t, 10, known.finding.Runs)
 }
 

@@ -42,14 +42,14 @@ func (p *Progress) newness() float64 {
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
-	alone  bool // the test's baseline has only one possible schedule, since no goroutine runs beside it
-	part   bool // the test is a subtest of a suite
-	rivals int  // the number of other subtests that divide one share of the time with this subtest
-	weight int  // the test's time as a multiple of a usual test's time; 0 means 1
-	capped bool // All orders of the test's database statements were run, so the field most limits its random runs.
-	most   int
-	over   bool          // the test has used its seeds, shows nothing new, or has had the wanted failure
-	took   time.Duration // A run without delays takes this long.
+	alone     bool // the test's baseline has only one possible schedule, since no goroutine runs beside it
+	isSubtest bool // the test is a subtest of a suite
+	rivals    int  // the number of other subtests that divide one share of the time with this subtest
+	weight    int  // the test's time as a multiple of a usual test's time; 0 means 1
+	capped    bool // All orders of the test's database statements were run, so the field most limits its random runs.
+	most      int
+	isDone    bool          // the test has used its seeds, shows nothing new, or has had the wanted failure
+	took      time.Duration // A run without delays takes this long.
 	// onlyEarlier reports that all of the test's runs are from earlier searches, so that it does not count as searched
 	// yet.
 	onlyEarlier bool
@@ -77,14 +77,14 @@ func (c *contender) sequential() bool { return c.alone && !c.Interacts }
 
 // finished reports whether more runs of the test would show nothing.
 func (c *contender) finished() bool {
-	return c.over || c.capped && c.begun >= c.most ||
+	return c.isDone || c.capped && c.begun >= c.most ||
 		c.sequential() && max(c.Runs, c.begun) >= aloneRuns && !c.onlyEarlier
 }
 
-// wait returns the priority of a test for the next run, where lower is sooner. It is the time that the test has used,
-// scaled up if few of its runs had a new order. A test with one schedule comes after equally quick tests have had
+// weightedTime returns the priority of a test for the next run, where lower is sooner. It is the time that the test has
+// used, scaled up if few of its runs had a new order. A test with one schedule comes after equally quick tests have had
 // enoughRuns, and then counts as a test whose runs show nothing new.
-func (c *contender) wait() float64 {
+func (c *contender) weightedTime() float64 {
 	spent := (c.Spent + time.Duration(c.active)*c.took) * time.Duration(1+c.rivals) / time.Duration(max(c.weight, 1))
 	switch {
 	case c.sequential():
@@ -102,15 +102,15 @@ const (
 	subtestShares = 3
 )
 
-// divide sets the rivals of subtests, and returns the length of one share of the total time.
-func divide(tests []contender, total time.Duration) time.Duration {
+// divideTime sets the rivals of subtests, and returns the length of one share of the total time.
+func divideTime(tests []contender, total time.Duration) time.Duration {
 	var alone, parts, others int
 	for i := range tests {
 		switch {
 		case tests[i].finished():
 		case tests[i].sequential():
 			alone++
-		case tests[i].part:
+		case tests[i].isSubtest:
 			parts++
 		default:
 			others++
@@ -118,7 +118,7 @@ func divide(tests []contender, total time.Duration) time.Duration {
 	}
 	partShares := min(parts, max(others, subtestShares))
 	for i := range tests {
-		if tests[i].part && parts > 0 {
+		if tests[i].isSubtest && parts > 0 {
 			tests[i].rivals = parts/partShares - 1
 		}
 	}
@@ -163,18 +163,18 @@ func cheapest(tests []contender, total time.Duration) []bool {
 
 // focus selects the tests that get runs. The zero value selects all.
 type focus struct {
-	enoughWithin time.Duration // only under-explored tests with at most this need
-	maxRun       time.Duration // only tests whose run takes at most this long
-	onlyFirst    bool          // only tests that have had no run in this search
-	among        []bool        // only the tests at whose index it is true
+	maxTimeNeeded time.Duration // only under-explored tests with at most this need
+	maxRun        time.Duration // only tests whose run takes at most this long
+	onlyFirst     bool          // only tests that have had no run in this search
+	among         []bool        // only the tests at whose index it is true
 }
 
-func (f focus) has(test int, c *contender) bool {
+func (f focus) selects(test int, c *contender) bool {
 	isSlow := f.maxRun > 0 && c.took > f.maxRun
 	if c.yields || f.among != nil && !f.among[test] || isSlow || f.onlyFirst && c.begun > 0 {
 		return false
 	}
-	return f.enoughWithin == 0 || c.need() > 0 && c.need() <= f.enoughWithin
+	return f.maxTimeNeeded == 0 || c.need() > 0 && c.need() <= f.maxTimeNeeded
 }
 
 // budget is the time of a search, for all its parallel runs together.
@@ -191,13 +191,13 @@ func next(open []int, tests []contender, b budget) int {
 	best, slow, reserved := -1, -1, time.Duration(0)
 	for _, i := range open {
 		switch {
-		case tests[i].finished(), !b.focus.has(i, &tests[i]):
+		case tests[i].finished(), !b.focus.selects(i, &tests[i]):
 		case tests[i].Runs+tests[i].begun == 0 && tests[i].took > b.share:
 			reserved += b.share
 			if slow < 0 || tests[i].took < tests[slow].took {
 				slow = i
 			}
-		case best < 0 || earlier(&tests[i], &tests[best]):
+		case best < 0 || runsBefore(&tests[i], &tests[best]):
 			best = i
 		}
 	}
@@ -207,9 +207,9 @@ func next(open []int, tests []contender, b budget) int {
 	return best
 }
 
-// earlier reports whether test a should run before test b.
-func earlier(a, b *contender) bool {
-	first, second := a.wait(), b.wait()
+// runsBefore reports whether test a should run before test b.
+func runsBefore(a, b *contender) bool {
+	first, second := a.weightedTime(), b.weightedTime()
 	return first < second || first == second && a.took < b.took
 }
 

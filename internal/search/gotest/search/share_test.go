@@ -112,7 +112,7 @@ func TestFirstPassRunsOnlyQuickUnderExploredTests(t *testing.T) {
 	}
 	open := []int{0, 1, 2, 3}
 	// The focus selects the under-explored tests that can get enough runs within a second.
-	b := budget{share: time.Second, left: time.Minute, focus: focus{enoughWithin: time.Second}}
+	b := budget{share: time.Second, left: time.Minute, focus: focus{maxTimeNeeded: time.Second}}
 	require.Equal(t, 3, next(open, tests, b))
 	tests[3].active = 1
 	require.Equal(t, -1, next(open, tests, b))
@@ -121,10 +121,10 @@ func TestFirstPassRunsOnlyQuickUnderExploredTests(t *testing.T) {
 func TestThousandsOfSubtestsGetHalfOfTheTime(t *testing.T) {
 	tests := make([]contender, 2010)
 	for i := range tests {
-		tests[i].part, tests[i].Spent = i >= 10, time.Second
+		tests[i].isSubtest, tests[i].Spent = i >= 10, time.Second
 	}
-	require.Equal(t, time.Second, divide(tests, 20*time.Second))
-	require.InDelta(t, 200, tests[10].wait()/tests[0].wait(), 0.01)
+	require.Equal(t, time.Second, divideTime(tests, 20*time.Second))
+	require.InDelta(t, 200, tests[10].weightedTime()/tests[0].weightedTime(), 0.01)
 }
 
 func TestTimeFollowsTheWeights(t *testing.T) {
@@ -142,7 +142,7 @@ func TestFailedAndSequentialTestsYieldToUntriedTests(t *testing.T) {
 		return next([]int{0, 1, 2}, tests, budget{share: time.Second, left: time.Minute})
 	}
 	require.Equal(t, 2, choose(false))
-	tests[2].over = true
+	tests[2].isDone = true
 	require.Equal(t, -1, choose(true), "other tests wait for their baselines")
 	require.Equal(t, 0, choose(false))
 	tests[1].begun = 0

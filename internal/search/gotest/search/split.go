@@ -22,13 +22,13 @@ import (
 type splitter struct {
 	env    *env
 	known  *knownFailures
-	suites map[string]*divided  // by scenario
-	parts  map[string]*part     // by scenario
-	causes map[failureID]string // the first scenario in which each failure of a suite has counted
+	suites map[string]*splitTest // by scenario
+	parts  map[string]*part      // by scenario
+	causes map[failureID]string  // the first scenario in which each failure of a suite has counted
 }
 
-// divided is a test whose subtests have been listed.
-type divided struct {
+// splitTest is a test whose subtests have been listed.
+type splitTest struct {
 	*candidate
 	list     subtests.List
 	unlisted error   // why the list is empty, or nil
@@ -38,7 +38,7 @@ type divided struct {
 // A part is a subtest of a suite that runs without the suite's other subtests.
 type part struct {
 	*subtests.Subtest
-	suite       *divided
+	suite       *splitTest
 	test        run.Test
 	inSuite     bool // the part passes only together with the other subtests
 	failed      bool
@@ -58,11 +58,11 @@ const (
 )
 
 // healthy reports whether the test as a whole can be searched, and passes without delays.
-func (d *divided) healthy() bool {
+func (d *splitTest) healthy() bool {
 	return d.baseline.Obstacle == run.NoObstacle && d.baseline.Found == nil
 }
 
-func (d *divided) isSuite() bool {
+func (d *splitTest) isSuite() bool {
 	if !d.healthy() {
 		return len(d.list.Subtests) > 1
 	}
@@ -76,16 +76,16 @@ func (s *splitter) mayBeSuite(c *candidate) bool {
 	if s.env.WholeSuites || b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips {
 		return false
 	}
-	return !(&divided{candidate: c}).healthy() || b.Completed >= minSubtests && b.Concurrent
+	return !(&splitTest{candidate: c}).healthy() || b.Completed >= minSubtests && b.Concurrent
 }
 
 // split returns the subtests of those tests that have turned out to be suites. Listing them takes roughly limit at
 // most.
 func (s *splitter) split(tests []*candidate, memory map[string]Memory, limit time.Duration) (parts []run.Test) {
-	var fresh []*divided
+	var fresh []*splitTest
 	for _, c := range tests {
 		if name := c.test.ScenarioName(); s.mayBeSuite(c) && s.suites[name] == nil {
-			d := &divided{candidate: c, list: memory[c.test.Package.Path].Suites[c.test.Name]}
+			d := &splitTest{candidate: c, list: memory[c.test.Package.Path].Suites[c.test.Name]}
 			s.suites[name], fresh = d, append(fresh, d)
 		}
 	}
@@ -126,19 +126,19 @@ func (s *splitter) isPart(test run.Test) bool { return s.parts[test.ScenarioName
 // than its whole suite is presumably waiting for another subtest.
 func (s *splitter) maxLimit(test run.Test) time.Duration {
 	if p := s.parts[test.ScenarioName()]; p != nil && p.suite.healthy() {
-		return max(minLastLimit, limitGrowth*p.suite.baseline.Took)
+		return max(minRunTimeLimit, limitGrowth*p.suite.baseline.Took)
 	}
 	return 0
 }
 
-// owner returns the scenario under which the failures of a scenario are kept. That is the suite for a part, the last
-// test for a group of tests that run together, and otherwise the scenario itself.
-func (s *splitter) owner(scenario string) string {
+// owningScenario returns the scenario under which the failures of a scenario are kept. That is the suite for a part,
+// the last test for a group of tests that run together, and otherwise the scenario itself.
+func (s *splitter) owningScenario(scenario string) string {
 	if p := s.parts[scenario]; p != nil {
 		return p.suite.test.ScenarioName()
 	}
 	if path, name, ok := TestOf(scenario); ok && !strings.HasPrefix(path, GroupPrefix) {
-		return path + "." + lastMember(name)
+		return path + "." + lastTestOfGroup(name)
 	}
 	return scenario
 }
@@ -147,7 +147,7 @@ func (s *splitter) owner(scenario string) string {
 // subtests.
 func (s *splitter) needsSuite(c *candidate) bool {
 	b, p := c.baseline, s.parts[c.test.ScenarioName()]
-	unconfirmed := b.Found != nil && s.judge(b.Configure(c.test), *b.Found) == onlyAlone
+	unconfirmed := b.Found != nil && s.judge(b.Configure(c.test), *b.Found) == failsOnlyAlone
 	if p == nil {
 		return false
 	}
@@ -161,10 +161,10 @@ func (s *splitter) needsSuite(c *candidate) bool {
 	}
 	p.inSuite = unconfirmed || stopped && !p.Broken
 	if unconfirmed {
-		p.alone = account.OfAside(p.whyUnconfirmed(*b.Found), b.Failures())
+		p.alone = account.OfSetAside(p.whyUnconfirmed(*b.Found), b.Failures())
 	} else if p.inSuite { // The run that has listed the subtests serves as the control run: the part passed there.
 		listed := func(account.Control) account.Outcome { return account.Gone }
-		p.alone = account.OfAside(account.Decide(account.Facts{Alone: true}, listed), b.Failures())
+		p.alone = account.OfSetAside(account.Decide(account.Facts{Alone: true}, listed), b.Failures())
 	}
 	return p.inSuite
 }
@@ -173,21 +173,21 @@ func (s *splitter) needsSuite(c *candidate) bool {
 type ruling int
 
 const (
-	isNew     ruling = iota
-	duplicate        // the suite, or another of its parts, reports the failure
-	onlyAlone        // the part fails only when run alone, so it may depend on the other subtests
+	isNew          ruling = iota
+	duplicate             // the suite, or another of its parts, reports the failure
+	failsOnlyAlone        // the part fails only when run alone, so it may depend on the other subtests
 )
 
 // judge returns whether the failure of a test counts. The first call for the failure of a part tries it in the suite.
 func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 	scenario, cause := test.ScenarioName(), found.Outcome.Failure
 	p := s.parts[scenario]
-	id := idIn(s.owner(scenario), test, cause)
+	id := failureIDIn(s.owningScenario(scenario), test, cause)
 	switch {
 	case p == nil:
 		s.causes[id] = scenario
 		return isNew
-	case s.known.find(s.owner(scenario), cause) != nil:
+	case s.known.find(s.owningScenario(scenario), cause) != nil:
 		p.failed = true
 		return isNew // The caller adds these runs to the count of the known failure.
 	case s.causes[id] == "" && p.unconfirmed[id.Identity] == "":
@@ -197,7 +197,7 @@ func (s *splitter) judge(test run.Test, found explore.Found) ruling {
 		}
 	}
 	if p.unconfirmed[id.Identity] != "" {
-		return onlyAlone
+		return failsOnlyAlone
 	}
 	p.failed, s.causes[id] = true, cmp.Or(s.causes[id], scenario)
 	if s.causes[id] != scenario {
@@ -212,12 +212,12 @@ func (s *splitter) tryInSuite(p *part, test run.Test, found explore.Found) accou
 	companions := d.list.Companions(d.test, p.Name, d.slow() || d.baseline.Took > slowSuite)
 	outcome := subtests.TryInSuite(s.env.ctx, test, found, companions)
 	switch {
-	case outcome == account.Stands:
+	case outcome == account.StillFails:
 	case s.env.ctx.Err() != nil:
 		return account.Unclear
 	case outcome == account.Unclear:
 		s.env.printf("%s: its failure (%s) could not be tried beside the other subtests, and counts\n", name, key)
-		return account.Stands
+		return account.StillFails
 	default:
 		s.env.printf("not counted: %s has failed alone (%s), but not beside the other subtests, on which it may "+
 			"depend; to see that failure, use --run %s\n", name, key, textfmt.ShellQuote(test.Pattern()))
@@ -233,9 +233,9 @@ func (s *splitter) filter(test run.Test, report explore.Report) explore.Report {
 	return report
 }
 
-// nest takes the results of all tests (a Searchable is the result of one test), and moves the result of each part into
-// the Subtests of its suite.
-func (s *splitter) nest(accounted []Searchable) (tests []Searchable) {
+// nestSubtests takes the results of all tests (a Searchable is the result of one test), and moves the result of each
+// part into the Subtests of its suite.
+func (s *splitter) nestSubtests(accounted []Searchable) (tests []Searchable) {
 	byScenario := map[string]Searchable{}
 	for _, t := range accounted {
 		byScenario[t.Name()] = t

@@ -28,8 +28,8 @@ func (b *Build) runServers() *runserver.Pool {
 	return b.pool
 }
 
-// reportStarts names the packages whose runs have spent much time on their starts.
-func (b *Build) reportStarts() {
+// reportSlowStarts names the packages whose runs have spent much time on their starts.
+func (b *Build) reportSlowStarts() {
 	for _, p := range b.Packages {
 		b.env.printf("%s", describeStarts(p.Path, b.pool.Cost(p.Binary)))
 	}

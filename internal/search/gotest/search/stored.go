@@ -18,14 +18,14 @@ import (
 // built.
 func (e *env) needsOwnBuild(all []run.Test, kept findings.Kept) bool {
 	source := settings.Read(kept.File.Config).TypeTest
-	test, _, ok := testOfKept(all, kept.File.Scenario)
+	test, _, ok := testOfStored(all, kept.File.Scenario)
 	g := e.traits.Generator
 	return source != "" && (!ok || g == nil || g.Source(test) != source)
 }
 
-// replayStored replays the failure files of generated tests that this search has not built. Each such file contains the
-// source of its test. own has the tests of this shard, and selected has the tests of all shards.
-func (p *replayer) replayStored(packages []gotest.Package, own, selected []run.Test) {
+// replayGenerated replays the failure files of generated tests that this search has not built. Each such file contains
+// the source of its test. own has the tests of this shard, and selected has the tests of all shards.
+func (p *replayer) replayGenerated(packages []gotest.Package, own, selected []run.Test) {
 	var folders []string
 	for _, pkg := range packages {
 		pkg.Failures = p.env.Failures
@@ -35,17 +35,17 @@ func (p *replayer) replayStored(packages []gotest.Package, own, selected []run.T
 		folders = append(folders, p.env.Folder)
 	}
 	for _, folder := range slices.Compact(folders) {
-		all, _ := findings.Read(folder) // replayKept reports the errors.
+		all, _ := findings.Read(folder) // replayFailureFiles reports the errors.
 		accepted, _ := gotest.ReadAccepted(folder)
 		all = slices.DeleteFunc(all, func(k findings.Kept) bool {
 			_, name, _ := TestOf(k.File.Scenario)
-			return !p.env.needsOwnBuild(selected, k) || len(gotest.Select(p.env.Pattern, []string{topOf(name)})) == 0 ||
-				gotest.Skips(p.env.Without, topOf(name)) // Without is the value of -skip.
+			return !p.env.needsOwnBuild(selected, k) || len(gotest.Select(p.env.Pattern, []string{rootTest(name)})) == 0 ||
+				gotest.Skips(p.env.Without, rootTest(name)) // Without is the value of -skip.
 		})
 		for _, k := range acceptedFirst(all, accepted) {
 			// The shard that searches a test must know its failures. The other files are divided among the shards.
-			_, _, isOwn := testOfKept(own, k.File.Scenario)
-			_, _, isSelected := testOfKept(selected, k.File.Scenario)
+			_, _, isOwn := testOfStored(own, k.File.Scenario)
+			_, _, isSelected := testOfStored(selected, k.File.Scenario)
 			isInShare := slices.ContainsFunc(shards.Share(p.env.Shard, all), // the file is in this shard's share
 				func(other findings.Kept) bool { return other.Path == k.Path })
 			if p.env.ctx.Err() == nil && (isOwn || !isSelected && (isInShare || folder == p.env.Folder)) {
@@ -76,7 +76,7 @@ func (p *replayer) replayIn(e *Engine, noun string, kept findings.Kept, accepted
 		p.omit(kept, fmt.Sprintf("%s cannot run: %v", noun, err))
 		return
 	}
-	scenario := test.Package.Path + "." + topOf(lastMember(test.Name))
+	scenario := test.Package.Path + "." + rootTest(lastTestOfGroup(test.Name))
 	own := &replayer{
 		env: e.env, recorder: e.recorder, detector: e.replayer.detector, known: p.known,
 		unaccepted: map[string][]explore.Found{},
@@ -85,7 +85,7 @@ func (p *replayer) replayIn(e *Engine, noun string, kept findings.Kept, accepted
 	if len(own.unaccepted) > 0 { // The accepted file now shows another failure, which no search will report.
 		own.replayOne(test, scenario, kept, "")
 	}
-	p.known, p.aside, p.omitted = own.known, p.aside.Plus(own.aside), p.omitted.Plus(own.omitted)
-	p.lost, p.unwritten = append(p.lost, own.lost...), append(p.unwritten, own.unwritten...)
+	p.known, p.asideRuns, p.notReplayed = own.known, p.asideRuns.Plus(own.asideRuns), p.notReplayed.Plus(own.notReplayed)
+	p.unreproduced, p.unwritten = append(p.unreproduced, own.unreproduced...), append(p.unwritten, own.unwritten...)
 	p.env.problems, e.env.problems = append(p.env.problems, e.env.problems...), nil
 }

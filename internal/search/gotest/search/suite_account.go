@@ -16,8 +16,8 @@ func (r *roster) addSuiteAccounts() {
 		return
 	}
 	r.addUnsent()
-	for i, more := range r.env.traits.Accounts(r.accounted) {
-		t := &r.accounted[i]
+	for i, more := range r.env.traits.Accounts(r.outcomes) {
+		t := &r.outcomes[i]
 		// The test was excluded after its baseline, but the enumeration of its orders has made runs.
 		if passed := r.passed[t.Name()]; t.Runs == 0 {
 			more = more.Plus(account.Account{Started: passed, Passed: passed})
@@ -25,11 +25,11 @@ func (r *roster) addSuiteAccounts() {
 		t.Account, t.Orders.Passed = t.Account.Plus(more), more.Passed
 		if t.inDoubt() && t.Reason == "" {
 			t.Reason = t.Account.Doubts()
-			r.noVerdict(*t)
+			r.printNoVerdict(*t)
 		}
 	}
 	if !r.env.traits.AreGoTests { // Otherwise Engine.Search prints it.
-		all := Result{Tests: r.accounted}
+		all := Result{Tests: r.outcomes}
 		r.env.printAccount(all, all.Account())
 	}
 }
@@ -52,7 +52,7 @@ func (r *roster) addUnsent() {
 			examples = append(examples, t)
 		}
 		counts[t.Reason] += t.Unsent
-		r.accounted = append(r.accounted, t)
+		r.outcomes = append(r.outcomes, t)
 	}
 	for _, t := range examples {
 		name := r.env.traits.Name(t)
@@ -74,7 +74,7 @@ func (e *env) caveat() string {
 // couldShowRace reports whether a group of windtunnel races has had a run that would have shown a race if there were
 // one. A group that was skipped or had no time has a Reason.
 func (s Searchable) couldShowRace() bool {
-	return s.Reason == "" && s.Account.Passed+s.Account.Failed > 0 && !s.Orders.neverSuffice()
+	return s.Reason == "" && s.Account.Passed+s.Account.Failed > 0 && !s.Orders.cannotCountAsSearched()
 }
 
 // printNoGroupSearched is printVerdict for a search in which no group could have shown a race.

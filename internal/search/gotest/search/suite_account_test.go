@@ -21,7 +21,7 @@ func TestGroupsPassOnlyIfOneCouldShowARace(t *testing.T) {
 	}{
 		"no time":         {Searchable{Reason: noTime}, false},
 		"only serial":     {Searchable{Reason: noTime, Account: passed}, false},
-		"interrupted run": {Searchable{Runs: 1, Account: account.OfAside(account.Interrupted, 1)}, false},
+		"interrupted run": {Searchable{Runs: 1, Account: account.OfSetAside(account.Interrupted, 1)}, false},
 		"under-explored":  {Searchable{Runs: 2, Account: passed}, true},
 	} {
 		var out strings.Builder

@@ -43,8 +43,8 @@ func (r *roster) checkTestdata(untouched []gotest.Package) {
 // failure files were written but fails now. It returns "" if there is none.
 func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 	// examined has the baseline of each test.
-	for _, name := range slices.Sorted(maps.Keys(r.examined)) {
-		test, b := r.tests[name], r.examined[name]
+	for _, name := range slices.Sorted(maps.Keys(r.baselineOf)) {
+		test, b := r.tests[name], r.baselineOf[name]
 		if test.Package.Path != p.Path || !b.ListsTestdata || b.Found != nil {
 			continue
 		}
@@ -56,8 +56,8 @@ func (r *roster) brokenReader(p gotest.Package) (scenario string) {
 	return ""
 }
 
-// reportFiles says what has become of the files that runs have written into the repository.
-func (b *Build) reportFiles() {
+// reportWrittenFiles says what has become of the files that runs have written into the repository.
+func (b *Build) reportWrittenFiles() {
 	if path := b.tree.TakeDiscarded(); path != "" {
 		b.env.printf("writes of tests, such as to %s, went to a private copy; to update golden files, run go test\n",
 			ShortPath(path))

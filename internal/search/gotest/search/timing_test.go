@@ -91,7 +91,7 @@ func TestEachTestGetsItsTurnIfTheUserSetsNoTimeLimit(t *testing.T) {
 	for maxFor, doubts := range map[time.Duration]string{0: "", run.GoTestTimeout: "1 run did not end in time"} {
 		e, _ = timedSuite{maxFor: maxFor}.search(t, time.Minute, testsOf(3, time.Millisecond), testsOf(1, time.Hour))
 		require.Equal(t, 3, countWithRuns(e, enoughRuns))
-		require.Equal(t, doubts, e.roster.accounted[0].Account.Doubts())
+		require.Equal(t, doubts, e.roster.outcomes[0].Account.Doubts())
 	}
 }
 
@@ -123,7 +123,7 @@ func TestNoPlainBuildTakesTheTimeOfTheSearch(t *testing.T) {
 		r.Passed, r.Records.Dump = false, "panic: no"
 	}}
 	e, _ := s.search(t, time.Second, testsOf(1, time.Millisecond))
-	require.Zero(t, e.roster.triedPlainly)
+	require.Zero(t, e.roster.plainRunFailures)
 	require.Len(t, e.roster.broken, 1)
 }
 

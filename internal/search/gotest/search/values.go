@@ -48,7 +48,7 @@ func (r *reducer) describeValues(f *explain.Finding) {
 	f.Samples = r.samples.of(r.build.Packages[at], f.Failure)
 	for _, k := range r.replayer.known.of(scenario) {
 		if k.finding.Accepted != "" && k.stored.Is(f.Failure) && !k.stored.HasValues(f.Failure) {
-			f.HasOtherValues(explain.MessageOf(k.pkg.Module, k.stored.Failure))
+			f.MarkOtherValues(explain.MessageOf(k.pkg.Module, k.stored.Failure))
 			return
 		}
 	}
@@ -78,7 +78,7 @@ func (e *Engine) measureValues(
 		return Measured{}
 	}
 	m.Samples = m.Samples.With(p, slices.Concat(config.Samples, seen, []string{verdict.SampleOf(replayed)})...)
-	defer e.env.sayProgress(func() string {
+	defer e.env.logProgress(func() string {
 		return "measuring which values vary in the message of " + test.Name
 	})()
 	long := explain.NeedsLongDelays(replayed, file.Choices)

@@ -17,13 +17,13 @@ func (f *foundFailure) isVariantOf(test run.Test, other *foundFailure) bool {
 		test.Same(f.Outcome.Failure, other.Outcome.Failure)
 }
 
-// swappedIn returns the data race in all that is the same as cause, but with its two accesses in the other order, or
-// nil. It applies only to the Go tests of one package.
-func (r *reducer) swappedIn(all []*foundFailure, scenario string, cause *explore.Failure) *foundFailure {
+// findSwappedRace returns the data race in all that is the same as cause, but with its two accesses in the other order,
+// or nil. It applies only to the Go tests of one package.
+func (r *reducer) findSwappedRace(all []*foundFailure, scenario string, cause *explore.Failure) *foundFailure {
 	p := r.tests[scenario].Package
 	for _, f := range all {
 		if r.env.traits.AreGoTests && r.tests[f.scenario].Package.Path == p.Path &&
-			verdict.IsSwapped(p, f.Outcome.Failure, cause) {
+			verdict.IsSwappedRace(p, f.Outcome.Failure, cause) {
 			return f
 		}
 	}
@@ -35,8 +35,8 @@ func (r *reducer) swappedIn(all []*foundFailure, scenario string, cause *explore
 func (f *foundFailure) addSwapped(test run.Test, found explore.Found, report explore.Report) {
 	if report.Scenario == f.scenario {
 		f.Times += found.Times
-	} else if !slices.Contains(f.also, test.Name) {
-		f.also = append(f.also, test.Name)
+	} else if !slices.Contains(f.otherTests, test.Name) {
+		f.otherTests = append(f.otherTests, test.Name)
 	}
 }
 

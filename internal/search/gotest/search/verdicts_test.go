@@ -41,7 +41,7 @@ func scriptOf(input, folder string) *scripted {
 	s := &scripted{folder: folder, takes: time.Millisecond, ends: map[string][]string{}}
 	for line := range strings.Lines(input) {
 		name, words, _ := strings.Cut(line, ":")
-		if gotest.Neighbors(name) == nil {
+		if gotest.GroupMembers(name) == nil {
 			s.names = append(s.names, name)
 		}
 		for word := range strings.FieldsSeq(words) {

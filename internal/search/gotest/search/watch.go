@@ -31,11 +31,11 @@ type searchWatch struct {
 	started, printed time.Time // when the search has started, and when its progress was last printed
 	runs, failed     int
 	// The failures that were announced, by package and key: many tests may fail at one line.
-	noticed   map[string]bool
-	mu        sync.Mutex             // serializes sawBaseline
-	baselines int                    // the number of tests whose baseline has ended
-	latest    atomic.Pointer[string] // names the latest new failure
-	settled   sync.Map               // the scenarios whose search has ended; see settle
+	noticed       map[string]bool
+	mu            sync.Mutex             // serializes sawBaseline
+	baselines     int                    // the number of tests whose baseline has ended
+	latestFailure atomic.Pointer[string] // names the latest new failure
+	settled       sync.Map               // the scenarios whose search has ended; see settle
 }
 
 // progress reports the state of the search, unless it has just done so.
@@ -44,7 +44,7 @@ func (w *searchWatch) progress(format string, args ...any) {
 		return
 	}
 	state := fmt.Sprintf(format, args...)
-	if latest := w.latest.Load(); latest != nil && !w.env.Verbose {
+	if latest := w.latestFailure.Load(); latest != nil && !w.env.Verbose {
 		state += "; latest new failure: " + *latest
 	}
 	w.printed = time.Now()
@@ -71,8 +71,8 @@ func (w *searchWatch) sawBaseline(test run.Test, b run.Baseline) {
 // recordBaseline records and prints the failure, if any, that a test of the campaign has had in its runs without
 // delays.
 func (w *searchWatch) recordBaseline(c *candidate) {
-	if found, name := c.baseline.Found, w.splitter.owner(c.test.ScenarioName()); found != nil {
-		w.env.Recorder.Saw(explore.Ran{Scenario: name, Outcome: found.Outcome})
+	if found, name := c.baseline.Found, w.splitter.owningScenario(c.test.ScenarioName()); found != nil {
+		w.env.Recorder.CountRun(explore.Ran{Scenario: name, Outcome: found.Outcome})
 		if w.env.traits.ShowsFirstRuns {
 			w.runs++
 		}
@@ -89,21 +89,21 @@ func (w *searchWatch) recordBaseline(c *candidate) {
 	}
 }
 
-// sawPlanned is called with each run of a campaign.
-func (w *searchWatch) sawPlanned(ran run.Planned) {
+// onRun is called with each run of a campaign.
+func (w *searchWatch) onRun(ran run.Planned) {
 	if ran.Outcome.Failure != nil {
 		w.failing.add(ran)
 		w.samples.add(ran.Test.Package, ran.Outcome.Failure)
 	}
-	w.saw(ran.Ran)
+	w.recordRun(ran.Ran)
 }
 
-// saw is called with each run.
-func (w *searchWatch) saw(ran explore.Ran) {
+// recordRun is called with each run.
+func (w *searchWatch) recordRun(ran explore.Ran) {
 	w.runs++
 	recorded := ran
-	recorded.Scenario = w.splitter.owner(ran.Scenario)
-	w.env.Recorder.Saw(recorded)
+	recorded.Scenario = w.splitter.owningScenario(ran.Scenario)
+	w.env.Recorder.CountRun(recorded)
 	w.known.countMessage(ran.Scenario, ran.Outcome.Failure)
 	if ran.Outcome.Failure != nil {
 		w.failed++
@@ -114,7 +114,7 @@ func (w *searchWatch) saw(ran explore.Ran) {
 // newFailure is called with the first run that has each failure of a test.
 func (w *searchWatch) newFailure(scenario string, found explore.Found) {
 	test, cause := w.tests[scenario], found.Outcome.Failure
-	owner := w.splitter.owner(scenario)
+	owner := w.splitter.owningScenario(scenario)
 	if found.Diverged != nil || w.known.find(scenario, cause) != nil || w.splitter.judge(test, found) != isNew {
 		return
 	}
@@ -132,7 +132,7 @@ func (w *searchWatch) announce(test run.Test, cause *explore.Failure, repeat str
 	scenario := test.ScenarioName()
 	if place := test.Package.Path + " " + cause.Key; !w.noticed[place] {
 		w.noticed[place] = true
-		w.latest.Store(new(gotest.NameOf(test.Name) + ": " + cause.Key))
+		w.latestFailure.Store(new(gotest.NameOf(test.Name) + ": " + cause.Key))
 		if !w.env.Verbose {
 			return
 		}
@@ -164,7 +164,7 @@ func (w *searchWatch) settleKnown(tests []run.Test) {
 }
 
 func (w *searchWatch) isSettled(test run.Test) bool {
-	_, settled := w.settled.Load(w.splitter.owner(test.ScenarioName()))
+	_, settled := w.settled.Load(w.splitter.owningScenario(test.ScenarioName()))
 	return settled
 }
 
@@ -174,7 +174,7 @@ type failureID struct {
 	verdict.Identity
 }
 
-func idIn(scope string, test run.Test, f *explore.Failure) failureID {
+func failureIDIn(scope string, test run.Test, f *explore.Failure) failureID {
 	return failureID{scope, test.Identity(f)}
 }
 
@@ -186,7 +186,7 @@ type failingRuns map[failureID][]run.Planned
 const maxFailingRuns = 4
 
 func (f failingRuns) add(ran run.Planned) {
-	key := idIn(ran.Scenario, ran.Test, ran.Outcome.Failure)
+	key := failureIDIn(ran.Scenario, ran.Test, ran.Outcome.Failure)
 	runs := slices.Concat(f[key], []run.Planned{ran})
 	slices.SortFunc(runs, compareRuns)
 	f[key] = runs[:min(len(runs), maxFailingRuns)]
@@ -194,7 +194,7 @@ func (f failingRuns) add(ran run.Planned) {
 
 // others returns the kept runs that have the same failure as found, except found itself.
 func (f failingRuns) others(test run.Test, found explore.Found) []run.Planned {
-	runs := f[idIn(test.ScenarioName(), test, found.Outcome.Failure)]
+	runs := f[failureIDIn(test.ScenarioName(), test, found.Outcome.Failure)]
 	return slices.DeleteFunc(slices.Clone(runs), func(ran run.Planned) bool {
 		return ran.Seed == found.Seed
 	})

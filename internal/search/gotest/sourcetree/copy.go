@@ -43,35 +43,35 @@ func newCopy(r *repository) (*privateCopy, error) {
 	if c.root, err = os.OpenRoot(folder); err != nil {
 		return nil, errors.Join(err, os.Remove(folder))
 	}
-	for _, top := range r.tops {
-		if err := c.root.MkdirAll(nameOf(top), 0o700); err != nil {
+	for _, top := range r.copiedFolders {
+		if err := c.root.MkdirAll(nameInCopy(top), 0o700); err != nil {
 			return c, err
 		}
 	}
-	for _, inner := range r.tops {
+	for _, inner := range r.copiedFolders {
 		for ; inner != filepath.Dir(inner); inner = filepath.Dir(inner) {
 			neighbors := entriesOf(filepath.Dir(inner))
 			for _, name := range neighbors[:min(len(neighbors), maxNeighbors)] {
 				path := filepath.Join(filepath.Dir(inner), name)
-				_ = c.root.Symlink(path, nameOf(path)) // Windows may refuse. A test that needs the link then fails.
+				_ = c.root.Symlink(path, nameInCopy(path)) // Windows may refuse. A test that needs the link then fails.
 			}
 		}
 	}
 	return c, nil
 }
 
-// nameOf returns the name that a path has within the folder of a copy.
-func nameOf(path string) string { return filepath.Join(".", path[len(filepath.VolumeName(path)):]) }
+// nameInCopy returns the name that a path has within the folder of a copy.
+func nameInCopy(path string) string { return filepath.Join(".", path[len(filepath.VolumeName(path)):]) }
 
 // pathOf returns the counterpart of a path in the copy.
-func (c *privateCopy) pathOf(path string) string { return filepath.Join(c.folder, nameOf(path)) }
+func (c *privateCopy) pathOf(path string) string { return filepath.Join(c.folder, nameInCopy(path)) }
 
 // update makes all files of the copy equal to the repository, if the copy is new or the repository may have changed.
 func (c *privateCopy) update(ctx context.Context) error {
 	version := c.repository.version.Load()
 	if c.files == nil {
 		c.files = map[string]copied{}
-		for _, top := range c.repository.tops {
+		for _, top := range c.repository.copiedFolders {
 			c.files[top] = copied{own: lstat(c.pathOf(top))} // own has the attributes of the copy
 		}
 	} else if c.version == version {
@@ -84,7 +84,7 @@ func (c *privateCopy) update(ctx context.Context) error {
 // reset makes the copy equal to the repository after a run, and returns a file that the run had left changed, or "". If
 // the record names all changes, the cost does not depend on the size of the repository.
 func (c *privateCopy) reset(ctx context.Context, record writes.Record) (discarded string, _ error) {
-	s := syncer{privateCopy: c, ctx: ctx, changed: map[string]bool{}, routes: map[string][]string{}}
+	s := syncer{privateCopy: c, ctx: ctx, changed: map[string]bool{}, entriesToVisit: map[string][]string{}}
 	needsAll := record.IsIncomplete
 	for _, changed := range record.Changed {
 		name, ok := below(filepath.FromSlash(changed), c.folder)
@@ -98,7 +98,7 @@ func (c *privateCopy) reset(ctx context.Context, record writes.Record) (discarde
 			needsAll = needsAll || hasOtherNames
 		}
 		for ; path != filepath.Dir(path); path = filepath.Dir(path) {
-			s.routes[filepath.Dir(path)] = append(s.routes[filepath.Dir(path)], filepath.Base(path))
+			s.entriesToVisit[filepath.Dir(path)] = append(s.entriesToVisit[filepath.Dir(path)], filepath.Base(path))
 		}
 	}
 	err := s.run(needsAll)

@@ -19,10 +19,10 @@ type Writer struct {
 // A RefusedError says that a run has tried to change one of the user's real files, and so does not count as a pass.
 type RefusedError struct {
 	Writer
-	path   string // as the user knows it
-	child  string // the child process that has written, if any; see writes.Record
-	isOf   mode   // the kind of private folder (copy of the repository, or home folder) meant to stand in for the path
-	noCopy error  // why the run did not get that private folder
+	path        string // as the user knows it
+	child       string // the child process that has written, if any; see writes.Record
+	privateKind mode   // the kind of private folder (copy of the repository, or home folder) meant to stand in for the path
+	noCopy      error  // why the run did not get that private folder
 }
 
 func (e *RefusedError) Error() string {
@@ -45,9 +45,9 @@ func (e *RefusedError) Error() string {
 		advice = "run the search with the capability SYS_PTRACE"
 	case e.noCopy != nil:
 		where = fmt.Sprintf("and cannot get a private folder for that: %v", e.noCopy)
-	case e.isOf == withCopy:
+	case e.privateKind == withCopy:
 		where, advice = "by a path that leads out of its private copy", "use a path that is relative to the package"
-	case e.isOf == withHome:
+	case e.privateKind == withHome:
 		where = "by a path that leads out of its private home folder"
 		if e.child == "" { // A child process may have the path from anywhere, as go install has it from GOPATH.
 			advice = "take the path from os.UserHomeDir()"

@@ -43,8 +43,8 @@ func gitFolderOf(checkout string) string {
 	return withoutLinks(folder)
 }
 
-// relativesOf returns git's folder for a checkout, and all checkouts that share it.
-func relativesOf(checkout string) (folders []string) {
+// relatedGitFolders returns git's folder for a checkout, and all checkouts that share it.
+func relatedGitFolders(checkout string) (folders []string) {
 	common := gitFolderOf(checkout)
 	if common == "" {
 		return nil

@@ -101,9 +101,9 @@ func (h *homes) take() (string, error) {
 	return folder, h.create(folder)
 }
 
-// newRunName returns the path for a new temporary folder (group.RunName), absolute and without symbolic links.
+// newRunName returns the path for a new temporary folder (group.NewTempPath), absolute and without symbolic links.
 func newRunName() (string, error) {
-	path, err := filepath.Abs(group.RunName())
+	path, err := filepath.Abs(group.NewTempPath())
 	return withoutLinks(path), err
 }
 

@@ -80,8 +80,8 @@ func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output
 	return ended, output, err
 }
 
-// Unjudged reports whether an error of RunPlain means that the run says nothing about the test: it was refused, or did
-// not start because an earlier run has left changes in the user's folders (ErrHalted).
-func Unjudged(err error) bool {
+// IsInconclusive reports whether an error of RunPlain means that the run says nothing about the test: it was refused,
+// or did not start because an earlier run has left changes in the user's folders (ErrHalted).
+func IsInconclusive(err error) bool {
 	return Refused(err) || errors.Is(err, ErrHalted) || portable.Refused(err)
 }

@@ -22,13 +22,13 @@ const (
 // A repository is the user's source tree. It makes private copies, in which runs may change files, and lends each copy
 // to one run at a time.
 type repository struct {
-	whole  []string // the repository's folder, and git's folder if that lies elsewhere; symlinks resolved
-	module string   // the folder of the module, as the go command names it
-	shared []string // the folders for temporary files and caches; symlinks resolved
+	allFolders []string // the repository's folder, and git's folder if that lies elsewhere; symlinks resolved
+	module     string   // the folder of the module, as the go command names it
+	shared     []string // the folders for temporary files and caches; symlinks resolved
 	// name is the folder that is copied, as the user names it, and root is the same folder with symbolic links
 	// resolved. If the repository is too large, that folder is just the module. Neither changes once there is a copy.
-	name, root string
-	tops       []string // the folders that are copied: whole, or only the module
+	name, root    string
+	copiedFolders []string // the folders that are copied: whole, or only the module
 
 	version atomic.Uint64 // counts the known changes of the user's files
 
@@ -53,14 +53,14 @@ func newRepository(module string, isCached bool, shared []string) *repository {
 	for _, folder := range shared {
 		r.shared = append(r.shared, withoutLinks(folder))
 	}
-	r.whole = []string{r.root}
-	if git := gitFolderOf(r.root); git != "" && !isBelowAny(git, r.whole) {
-		r.whole = append(r.whole, git)
+	r.allFolders = []string{r.root}
+	if git := gitFolderOf(r.root); git != "" && !isBelowAny(git, r.allFolders) {
+		r.allFolders = append(r.allFolders, git)
 		if _, isInGit := below(r.root, git); isInGit { // A worktree may lie in a bare repository.
-			r.whole = []string{git}
+			r.allFolders = []string{git}
 		}
 	}
-	r.tops, r.returned.L = r.whole, &r.mu
+	r.copiedFolders, r.returned.L = r.allFolders, &r.mu
 	return r
 }
 
@@ -89,7 +89,7 @@ func (r *repository) measure() (copies int, _ error) {
 		}
 		return nil
 	}
-	for _, top := range r.tops {
+	for _, top := range r.copiedFolders {
 		if err := filepath.WalkDir(top, count); err != nil {
 			return 0, err
 		}
@@ -128,9 +128,9 @@ func (r *repository) reserve() (c *privateCopy, _ error) {
 	defer r.mu.Unlock()
 	if r.room < 0 {
 		r.room, r.err = r.measure()
-		if r.err != nil && (r.name != r.module || len(r.tops) > 1) {
+		if r.err != nil && (r.name != r.module || len(r.copiedFolders) > 1) {
 			r.name, r.root = r.module, withoutLinks(r.module)
-			r.tops = []string{r.root}
+			r.copiedFolders = []string{r.root}
 			r.room, r.err = r.measure()
 		}
 	}

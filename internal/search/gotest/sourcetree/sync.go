@@ -27,9 +27,9 @@ type inode struct{ device, number uint64 }
 // A syncer makes a private copy of a repository equal to the repository again, for example after a test has changed it.
 type syncer struct {
 	*privateCopy
-	ctx     context.Context
-	changed map[string]bool     // the paths that a run has reported
-	routes  map[string][]string // for each folder, the entries that lead to these paths
+	ctx            context.Context
+	changed        map[string]bool     // the paths that a run has reported
+	entriesToVisit map[string][]string // for each folder, the entries that lead to these paths
 
 	discarded string           // the first file whose copy was changed, and whose changes were discarded
 	names     map[inode]string // for each file with several hard links, one name whose copy is up to date
@@ -38,7 +38,7 @@ type syncer struct {
 // run compares all paths, or only the changed ones.
 func (s *syncer) run(all bool) (err error) {
 	s.names = map[inode]string{}
-	for _, top := range s.repository.tops {
+	for _, top := range s.repository.copiedFolders {
 		err = cmp.Or(err, s.sync(top, all))
 	}
 	return err
@@ -64,7 +64,7 @@ func (s *syncer) sync(path string, all bool) error {
 			return nil
 		}
 		// The file is never rewritten: a run may have replaced it by a hard link to a file of the user.
-		if err := scratch.RemoveIn(s.root, nameOf(path)); err != nil {
+		if err := scratch.RemoveIn(s.root, nameInCopy(path)); err != nil {
 			return err
 		}
 	}
@@ -96,7 +96,7 @@ func (s *syncer) firstName(path string, original fs.FileInfo) string {
 func (s *syncer) create(path string, original fs.FileInfo) (err error) {
 	switch original.Mode().Type() {
 	case fs.ModeDir:
-		if err := s.root.Mkdir(nameOf(path), 0o700); err != nil {
+		if err := s.root.Mkdir(nameInCopy(path), 0o700); err != nil {
 			return err
 		}
 		s.files[path] = copied{original, lstat(s.pathOf(path))}
@@ -105,7 +105,7 @@ func (s *syncer) create(path string, original fs.FileInfo) (err error) {
 		err = s.copyLink(path)
 	case 0:
 		if first := s.firstName(path, original); first != path {
-			err = s.root.Link(nameOf(first), nameOf(path))
+			err = s.root.Link(nameInCopy(first), nameInCopy(path))
 		} else {
 			err = s.copyFile(path, original)
 		}
@@ -117,11 +117,11 @@ func (s *syncer) create(path string, original fs.FileInfo) (err error) {
 
 func (s *syncer) syncFolder(path string, original fs.FileInfo, ownMode fs.FileMode, all bool) error {
 	if ownMode&0o700 != 0o700 {
-		if err := s.root.Chmod(nameOf(path), 0o700); err != nil {
+		if err := s.root.Chmod(nameInCopy(path), 0o700); err != nil {
 			return err
 		}
 	}
-	names := s.routes[path]
+	names := s.entriesToVisit[path]
 	if all {
 		names = append(entriesOf(path), entriesOf(s.pathOf(path))...)
 	}
@@ -144,13 +144,13 @@ func (s *syncer) syncFolder(path string, original fs.FileInfo, ownMode fs.FileMo
 func (s *syncer) copyFile(path string, original fs.FileInfo) error {
 	from, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) { // The test cannot read the original either, so create an unreadable file.
-		return s.root.WriteFile(nameOf(path), nil, 0)
+		return s.root.WriteFile(nameInCopy(path), nil, 0)
 	}
 	if err != nil {
 		return unlessChanged(err, path, original)
 	}
 	defer from.Close()
-	to, err := s.root.OpenFile(nameOf(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	to, err := s.root.OpenFile(nameInCopy(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (s *syncer) pointerInCopy(path string) string {
 	}
 	target := readPointer(path, gitPointer)
 	relative, err := filepath.Rel(filepath.Dir(path), target)
-	if err != nil || !isBelowAny(target, s.repository.tops) {
+	if err != nil || !isBelowAny(target, s.repository.copiedFolders) {
 		return ""
 	}
 	return gitPointer + filepath.ToSlash(relative) + "\n"
@@ -188,16 +188,16 @@ func (s *syncer) copyLink(path string) error {
 		direct = filepath.Join(filepath.Dir(path), target)
 	}
 	resolved := withoutLinks(direct)
-	staysInside, endsInside := isBelowAny(direct, s.repository.tops), isBelowAny(resolved, s.repository.tops)
+	staysInside, endsInside := isBelowAny(direct, s.repository.copiedFolders), isBelowAny(resolved, s.repository.copiedFolders)
 	if endsInside && (filepath.IsAbs(target) || !staysInside) {
 		target = s.pathOf(resolved)
 	}
-	return s.root.Symlink(target, nameOf(path))
+	return s.root.Symlink(target, nameInCopy(path))
 }
 
 func (s *syncer) setAttributes(path string, original fs.FileInfo) error {
-	return errors.Join(s.root.Chtimes(nameOf(path), original.ModTime(), original.ModTime()),
-		s.root.Chmod(nameOf(path), original.Mode().Perm()))
+	return errors.Join(s.root.Chtimes(nameInCopy(path), original.ModTime(), original.ModTime()),
+		s.root.Chmod(nameInCopy(path), original.Mode().Perm()))
 }
 
 // unlessChanged returns err, unless the user has changed the file since it had the attributes before.

@@ -77,7 +77,7 @@ func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context,
 		return nil
 	}
 	s := t.open(r.Package)
-	known := t.advance(s, r.top(), 0)
+	known := t.addMode(s, r.top(), 0)
 	// The placement holds the modes of the test and of the next process. A mode is a set of flags that say where a
 	// process runs: in place, or in a private copy or home folder.
 	state, refusal := placement{test: known, process: known, allowsInPlace: t.InPlace}, &RefusedError{}
@@ -86,7 +86,7 @@ func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context,
 	}
 	for again := true; again; {
 		// v is the view of the process: the folders that it gets.
-		v, err := s.take(ctx, state.process)
+		v, err := s.acquireView(ctx, state.process)
 		// isMinimal says that the run has no unused private folder left to give up.
 		if err != nil && (state.isMinimal || ctx.Err() != nil) {
 			refusal.noCopy = err
@@ -96,13 +96,13 @@ func (t *Tree) Run(ctx context.Context, r Request, process func(context.Context,
 			continue
 		}
 		o, err := t.runIn(ctx, s, r, state.process, v, process)
-		t.noteDiscarded(s.put(ctx, v, o.Record))
+		t.noteDiscarded(s.releaseView(ctx, v, o.Record))
 		if err != nil {
 			return err
 		}
 		state, again = state.next(o)
-		t.advance(s, r.top(), state.test)
-		*refusal = RefusedError{Writer: o.Writer, path: o.Refused, child: o.Child, isOf: o.needs}
+		t.addMode(s, r.top(), state.test)
+		*refusal = RefusedError{Writer: o.Writer, path: o.Refused, child: o.Child, privateKind: o.needs}
 		if o.IsRefused && (!again || r.Once) {
 			return refusal
 		}
@@ -197,8 +197,8 @@ func (t *Tree) open(p gotest.Package) *suite {
 	return t.packages[p.Folder]
 }
 
-// advance adds the flags m to the mode of a test, and returns the resulting mode.
-func (t *Tree) advance(s *suite, test string, m mode) mode {
+// addMode adds the flags m to the mode of a test, and returns the resulting mode.
+func (t *Tree) addMode(s *suite, test string, m mode) mode {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s.modes[test] |= m
@@ -210,7 +210,7 @@ func (t *Tree) modeOf(p gotest.Package, test string) mode {
 	if t == nil || p.Folder == "" {
 		return 0
 	}
-	return t.advance(t.open(p), Request{Test: test}.top(), 0)
+	return t.addMode(t.open(p), Request{Test: test}.top(), 0)
 }
 
 // RunsInPlace reports whether the runs of a test change the user's files, so that a run may see what earlier runs have

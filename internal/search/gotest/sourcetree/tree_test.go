@@ -26,7 +26,7 @@ import (
 type fixture struct {
 	*Tree
 	t    *testing.T
-	p    gotest.Package
+	pkg  gotest.Package
 	home string // the folder that has "m" and "shared"
 }
 
@@ -49,7 +49,7 @@ func newFixture(t *testing.T) fixture {
 // run makes a run of a test. process stands for the test's process: its View has its folder and the paths that it may
 // change, and View.Writes records the writes that were made or refused.
 func (f fixture) run(test string, process func(View) Ending) error {
-	return f.Run(f.t.Context(), Request{Package: f.p, Test: test}, func(_ context.Context, v View) Ending {
+	return f.Run(f.t.Context(), Request{Package: f.pkg, Test: test}, func(_ context.Context, v View) Ending {
 		return process(v)
 	})
 }
@@ -59,7 +59,7 @@ func (f fixture) run(test string, process func(View) Ending) error {
 func (f fixture) writing(run func(View) Ending) error {
 	return f.run("TestA", func(v View) Ending {
 		if v.Folder == "" && !v.IsInPlace() {
-			v.Writes.Refuse(f.p.Folder + "/a")
+			v.Writes.Refuse(f.pkg.Folder + "/a")
 			return Ending{FailsAgain: true}
 		}
 		return run(v)
@@ -138,12 +138,12 @@ func TestARestoreLooksOnlyAtWhatTheRunHasChanged(t *testing.T) {
 
 func TestACopyIsPrivateAndRemovingItFollowsNoLinks(t *testing.T) {
 	f := newFixture(t)
-	require.NoError(t, os.Symlink("../../../shared", f.p.Folder+"/data/out"))
+	require.NoError(t, os.Symlink("../../../shared", f.pkg.Folder+"/data/out"))
 	before := state(t, f.home)
 	f.inCopy(func(v View) {
 		// ZoneAround is the folder that contains the copy, and links to the neighbors of the repository.
 		require.Equal(t, fs.ModeDir|0o700, lstat(v.Zones.Folder(shm.ZoneAround)).Mode())
-		require.False(t, os.SameFile(lstat(v.Folder+"/a"), lstat(f.p.Folder+"/a")))
+		require.False(t, os.SameFile(lstat(v.Folder+"/a"), lstat(f.pkg.Folder+"/a")))
 		require.FileExists(t, v.Folder+"/../../shared/s")
 		require.NoError(t, os.Remove(v.Folder+"/a"))
 		require.NoError(t, os.Link(f.home+"/shared/s", v.Folder+"/a"))
@@ -151,7 +151,7 @@ func TestACopyIsPrivateAndRemovingItFollowsNoLinks(t *testing.T) {
 		require.NoError(t, os.Symlink(f.home+"/shared", v.Folder+"/data"))
 		v.Writes.LoseTrack()
 	})
-	require.Equal(t, f.p.Folder+"/a", f.TakeDiscarded())
+	require.Equal(t, f.pkg.Folder+"/a", f.TakeDiscarded())
 	f.Close()
 	require.Empty(t, entriesOf(os.TempDir()))
 	require.Equal(t, before, state(t, f.home))
@@ -160,7 +160,7 @@ func TestACopyIsPrivateAndRemovingItFollowsNoLinks(t *testing.T) {
 func TestMessagesShowPathsInACopyAsUserPathsUnlessBothOccur(t *testing.T) {
 	f := newFixture(t)
 	f.inCopy(func(v View) {
-		own := f.p.Folder
+		own := f.pkg.Folder
 		require.Equal(t, own+"/a_test.go:3: no "+own+"/a", v.UserPaths(own+"/a_test.go:3: no "+v.Folder+"/a"))
 		require.Equal(t, own+"/a is not in [private copy]"+own, v.UserPaths(own+"/a is not in "+v.Folder))
 	})
@@ -182,7 +182,7 @@ func TestRepositoryAndHomeStayReadOnlyBelowATemporaryFolder(t *testing.T) {
 
 func TestConcurrentRunsHaveTheirOwnCopies(t *testing.T) {
 	f := newFixture(t)
-	t.Setenv("TMPDIR", f.p.Folder+"/data") // A copy must not contain the copies.
+	t.Setenv("TMPDIR", f.pkg.Folder+"/data") // A copy must not contain the copies.
 	f.inCopy(func(first View) {
 		require.NoError(t, os.Remove(first.Folder+"/a"))
 		f.inCopy(func(second View) {
@@ -212,7 +212,7 @@ func TestOnlyTheModuleOfATooLargeRepositoryIsCopiedIfItFits(t *testing.T) {
 	})
 
 	f = newFixture(t)
-	require.NoError(t, os.Truncate(f.p.Folder+"/a", maxBytes+1))
+	require.NoError(t, os.Truncate(f.pkg.Folder+"/a", maxBytes+1))
 	for range 2 {
 		err := f.writing(func(View) Ending { panic("there is no copy") })
 		require.True(t, Refused(err))
@@ -225,7 +225,7 @@ func TestAnInPlaceRunIsExclusiveAndIgnoresCancellation(t *testing.T) {
 	f.InPlace = true
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	require.NoError(t, f.Run(ctx, Request{Package: f.p}, func(ctx context.Context, v View) Ending {
+	require.NoError(t, f.Run(ctx, Request{Package: f.pkg}, func(ctx context.Context, v View) Ending {
 		if !v.IsInPlace() {
 			require.Equal(t, time.Second, v.Limit(time.Second))
 			v.Writes.Refuse(f.home + "/shared/s")
@@ -246,7 +246,7 @@ func TestNoRunStartsAfterAnInPlaceRunSkipsItsCleanup(t *testing.T) {
 	f.InPlace = true
 	require.NoError(t, f.writing(func(v View) Ending {
 		aside = v.Temporary + "/a"
-		require.NoError(t, os.Rename(f.p.Folder+"/a", aside))
+		require.NoError(t, os.Rename(f.pkg.Folder+"/a", aside))
 		return Ending{}
 	}))
 	err := f.run("TestB", func(View) Ending { panic("a further run") })
@@ -275,8 +275,8 @@ func TestARefusedWriteNamesItsLineAndGivesAdviceThatAppliesThere(t *testing.T) {
 		`^it writes /a at a.go:1, .* below t.TempDir`:            {Writer: Writer{Line: "a.go:1"}},
 		`^it writes /a, .* below os.TempDir`:                     {Writer: Writer{IsInStart: true}},
 		`^its child process sh writes /a while .* at a.go:1, `:   {Writer: Writer{Line: "a.go:1"}, child: "sh"},
-		`private home folder; take the path from os.UserHomeDir`: {isOf: withHome},
-		`private home folder; let it write below t.TempDir`:      {isOf: withHome, child: "go"},
+		`private home folder; take the path from os.UserHomeDir`: {privateKind: withHome},
+		`private home folder; let it write below t.TempDir`:      {privateKind: withHome, child: "go"},
 		`cannot be read, .* SYS_PTRACE`:                          {path: writes.Unreadable},
 	} {
 		e.path = cmp.Or(e.path, "/a")

@@ -87,9 +87,9 @@ func (v View) changedBy(record writes.Record) (changed mode) {
 	return changed
 }
 
-// take returns the view for a process that runs tests of the suite's package. Release the view with put. Its zones tell
-// the process what kind of folder each path belongs to; see shm.Zone.
-func (s *suite) take(ctx context.Context, m mode) (v View, err error) {
+// acquireView returns the view for a process that runs tests of the suite's package. Release the view with put. Its
+// zones tell the process what kind of folder each path belongs to; see shm.Zone.
+func (s *suite) acquireView(ctx context.Context, m mode) (v View, err error) {
 	v.Zones, v.Writes = zoneOf(shm.ZoneStart, s.folder), &writes.Monitor{RestartsCalls: m.has(withRestarts)}
 	if m.has(inPlace) {
 		m = inPlace
@@ -101,16 +101,16 @@ func (s *suite) take(ctx context.Context, m mode) (v View, err error) {
 		v.Folder = v.copy.pathOf(s.folder)
 		v.Zones = zoneOf(shm.ZoneStart, v.Folder) + zoneOf(shm.ZoneCopy, v.copy.pathOf(s.repository.root)) +
 			zoneOf(shm.ZoneSource, s.repository.name) + zoneOf(shm.ZoneAround, v.copy.folder)
-		for _, top := range s.repository.tops {
+		for _, top := range s.repository.copiedFolders {
 			v.Zones += zoneOf(shm.ZoneCopy, v.copy.pathOf(top))
 		}
 	} else {
-		v.Writes.Copyable = s.repository.whole
+		v.Writes.Copyable = s.repository.allFolders
 	}
 	if m.has(withHome) {
 		home, err := s.homes.take()
 		if err != nil {
-			s.put(ctx, v, writes.Record{})
+			s.releaseView(ctx, v, writes.Record{})
 			return View{}, err
 		}
 		v.home, v.userHome, v.Env = home, s.homes.user, s.homes.environment(home)
@@ -121,9 +121,9 @@ func (s *suite) take(ctx context.Context, m mode) (v View, err error) {
 	return v, nil
 }
 
-// put resets the private folders of a view. It returns the user's path of a file that the process has left changed in
-// the copy, or "".
-func (s *suite) put(ctx context.Context, v View, record writes.Record) (discarded string) {
+// releaseView resets the private folders of a view. It returns the user's path of a file that the process has left
+// changed in the copy, or "".
+func (s *suite) releaseView(ctx context.Context, v View, record writes.Record) (discarded string) {
 	if v.home != "" {
 		s.homes.put(v.home, v.changedBy(record).has(withHome))
 	}
@@ -137,7 +137,7 @@ func (s *suite) put(ctx context.Context, v View, record writes.Record) (discarde
 func (s *suite) folderFor(path string) mode {
 	path = filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path))
 	switch {
-	case isBelowAny(path, s.repository.whole):
+	case isBelowAny(path, s.repository.allFolders):
 		return withCopy
 	case s.homes.standsFor(path):
 		return withHome

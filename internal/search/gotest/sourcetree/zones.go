@@ -65,7 +65,7 @@ func closedFolders(p gotest.Package, module string) []string {
 	}
 	for _, repository := range slices.Concat(
 		repositoriesOf(module), repositoriesOf(withoutLinks(module)), repositoriesOf(p.Main)) {
-		folders = append(append(folders, repository), relativesOf(repository)...)
+		folders = append(append(folders, repository), relatedGitFolders(repository)...)
 	}
 	return folders
 }

@@ -39,8 +39,8 @@ type step struct {
 	site  uint64
 }
 
-// branchDepth is the depth of a subtest's goroutine.
-const branchDepth = 2
+// subtestDepth is the depth of a subtest's goroutine.
+const subtestDepth = 2
 
 // A tree has the goroutines of a run, each after its parent.
 type tree []*goroutine
@@ -76,7 +76,7 @@ func treeOf(visits []shm.Visit) (t tree) {
 		if parent != nil {
 			g.depth = parent.depth + 1
 		}
-		if g.depth <= branchDepth {
+		if g.depth <= subtestDepth {
 			g.branch, g.path, g.order, g.sites = g, uint64(g.depth), uint64(g.depth), map[uint64]bool{}
 		} else {
 			kin := [2]uint64{uint64(parent.id), g.origin}

@@ -96,8 +96,8 @@ type failure struct {
 	runs       int             // the number of runs for searchIn; more if the failure was hard to find
 }
 
-// repeatIn finds out whether a test has the failure. The outcome is account.Stands if it does, account.Gone if it does
-// not, and account.Unclear if the test is too long to trace.
+// repeatIn finds out whether a test has the failure. The outcome is account.StillFails if it does, account.Gone if it
+// does not, and account.Unclear if the test is too long to trace.
 func (f failure) repeatIn(ctx context.Context, t run.Test) account.Outcome {
 	seed := choice.Choice{Kind: choice.Seed, Stream: choice.NewStream(choice.Seed, "program")}.Key()
 	for attempt, used := 0, time.Duration(0); attempt < maxAttempts && used < attemptTime; attempt++ {
@@ -111,7 +111,7 @@ func (f failure) repeatIn(ctx context.Context, t run.Test) account.Outcome {
 		for round := range 1 + maxRounds {
 			r, err := t.Trace(ctx, choices)
 			if err == nil && r.Failure.Same(f.cause) {
-				return account.Stands
+				return account.StillFails
 			}
 			if err != nil || r.TimedOut || attempt+round == 0 && len(r.Visits) == shm.MaxVisits {
 				return account.Unclear

@@ -39,7 +39,7 @@ func (f failure) searchIn(ctx context.Context, t run.Test) account.Outcome {
 			return account.Unclear
 		}
 		if r.Failure.Same(f.cause) {
-			return account.Stands
+			return account.StillFails
 		}
 		used, r.Visits = used+r.Used(), focus(r.Visits, f.sites)
 		g.Ended(index, planner.Observe(plan, r.Result, nil))
@@ -64,7 +64,7 @@ const maxPeriods = 3
 func focus(visits []shm.Visit, sites map[uint32]bool) (focused []shm.Visit) {
 	begins := map[uint32]bool{}
 	for _, g := range treeOf(visits) {
-		begins[g.id] = g.depth == branchDepth
+		begins[g.id] = g.depth == subtestDepth
 	}
 	// A period is visits[from:to]. common counts how many of the given sites it reaches.
 	type period struct{ from, to, common int }

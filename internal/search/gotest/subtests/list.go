@@ -130,6 +130,6 @@ func Only(suite run.Test, some ...Subtest) run.Test {
 	for i, s := range some {
 		names[i] = s.Name
 	}
-	suite.Name += "/" + gotest.Exactly(names...)
+	suite.Name += "/" + gotest.ExactPattern(names...)
 	return suite
 }

@@ -112,7 +112,7 @@ func outcomesOf(r search.Result, verbose bool) (all []outcome) {
 
 // topOf returns the top-level test to which the outcome of a test or subtest belongs.
 func topOf(test string) string {
-	if members := gotest.Neighbors(test); members != nil { // A group of tests is reported under its last member.
+	if members := gotest.GroupMembers(test); members != nil { // A group of tests is reported under its last member.
 		return members[len(members)-1]
 	}
 	top, _, _ := strings.Cut(test, "/")

@@ -103,7 +103,7 @@ func (s *suite) load(ctx context.Context, b *search.Build, patterns []string) ([
 	if s.launcher, err = confine.Build(ctx, b.Folder); err != nil {
 		return nil, fmt.Errorf("--types must keep generated calls from files and programs: %w", err)
 	}
-	defer b.SayBuilding()()
+	defer b.PrintBuildProgress()()
 	patterns = gotest.InWorkspace(search.WorkingFolder(), modules, patterns)
 	packages, err := typetest.Load(ctx, ".", gotool.Build{Tags: c.Tags}.Flags(), patterns)
 	for _, p := range packages {

@@ -23,17 +23,17 @@ type candidate struct {
 	features []string // the names that its constructor uses, and that no candidate chosen so far uses
 }
 
-// write returns a test for each of several configurations, or a single test with a Problem. The first test has the
-// given name, and copies the value on which the package's tests call the most methods. Each further test takes the
+// generateTests returns a test for each of several configurations, or a single test with a Problem. The first test has
+// the given name, and copies the value on which the package's tests call the most methods. Each further test takes the
 // construction that adds the most options, fields and helpers not used so far.
-func (s *subject) write(name string) (tests []Test) {
+func (s *subject) generateTests(name string) (tests []Test) {
 	if len(s.methods) == 0 {
 		problem := fmt.Errorf("%s has no exported methods", s.object.Name())
 		return []Test{{Type: s.object.Name(), Name: name, Problem: problem}}
 	}
 	var chosen []candidate
 	add := func(c candidate) Test {
-		test := c.checkedTest(numbered(name, len(tests)), c.constructor)
+		test := c.checkedTest(configurationName(name, len(tests)), c.constructor)
 		if test.Problem == nil {
 			tests, chosen = append(tests, test), append(chosen, c)
 		}
@@ -60,12 +60,12 @@ func (s *subject) write(name string) (tests []Test) {
 	if len(tests) == 0 {
 		return []Test{{Type: s.object.Name(), Name: name, Problem: err}}
 	}
-	if c, ok := chosen[0].derived(chosen[0].constructor); ok {
+	if c, ok := chosen[0].derivedConstructor(chosen[0].constructor); ok {
 		add(candidate{writer: chosen[0].writer, constructor: c})
 	}
 	if slices.ContainsFunc(s.methods, method.needsOtherTest) {
 		other := *chosen[0].writer
-		other.isOther = true
+		other.isComplement = true
 		add(candidate{writer: &other, constructor: chosen[0].constructor})
 	}
 	return tests
@@ -76,17 +76,17 @@ func (s *subject) write(name string) (tests []Test) {
 // result that depends on the scheduler by design keeps all results from being compared. A method that starts a loop in
 // the background cannot be combined with a direct call of that loop.
 func (m method) needsOtherTest() bool {
-	return m.launches || m.doubt != "" || m.isConcurrent() && m.does(varies)
+	return m.startsLoop || m.misuseReason != "" || m.isConcurrent() && m.does(resultVaries)
 }
 
 // omits reports whether this test leaves out an operation because another test of the same type calls it. An operation
 // with the role serving is a loop that runs in a goroutine of its own.
 func (w *writer) omits(o operation) bool {
-	if !w.isOther {
-		return o.launches
+	if !w.isComplement {
+		return o.startsLoop
 	}
-	return o.needsOtherTest() && !o.launches ||
-		o.role == serving && slices.ContainsFunc(w.methods, func(m method) bool { return m.launches })
+	return o.needsOtherTest() && !o.startsLoop ||
+		o.role == serving && slices.ContainsFunc(w.methods, func(m method) bool { return m.startsLoop })
 }
 
 // isSmall reports whether the candidate's constructor has the literal 1 or 2, which is taken for a small size.
@@ -94,8 +94,8 @@ func (c candidate) isSmall() bool {
 	return slices.ContainsFunc(wordsOf(c.body), func(word string) bool { return word == "1" || word == "2" })
 }
 
-// numbered returns the name of the test of a configuration, counted from 0.
-func numbered(name string, index int) string {
+// configurationName returns the name of the test of a configuration, counted from 0.
+func configurationName(name string, index int) string {
 	if index == 0 {
 		return name
 	}
@@ -108,7 +108,7 @@ var offName = regexp.MustCompile(`^(With)?(Omit|Disable|Without|No|Skip)[A-Z]`)
 // candidates returns the constructions of the package's tests that can be copied.
 func (s *subject) candidates() (all []candidate) {
 	for _, v := range s.usage.valuesOf(s.Package, s.object) {
-		w := s.newWriter(s.isInside(v.object.Pos()))
+		w := s.newWriter(s.isInPackage(v.object.Pos()))
 		if c, ok := w.learnedConstructor(v); ok {
 			features := slices.DeleteFunc(wordsOf(c.body), func(word string) bool { return !s.isFeature(word) })
 			all = append(all, candidate{w, c, features})

@@ -44,12 +44,12 @@ func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
 	last := len(x.statements)
 	x.addSetup(v, func(name string) bool {
 		return slices.ContainsFunc(w.methods, func(m method) bool {
-			return m.Name() == name && (m.role == configuring || m.doubt == account.Setter)
+			return m.Name() == name && (m.role == configuring || m.misuseReason == account.Setter)
 		})
 	})
 	result := operator + v.object.Name()
 	// Return the value directly, without a variable.
-	if !x.failed && len(x.statements) == last && v.of == 1 && operator == "" {
+	if !x.failed && len(x.statements) == last && v.resultCount == 1 && operator == "" {
 		x.statements, result = x.statements[:last-1], x.copy(v.value)
 	}
 	c.body = x.body(result)
@@ -98,8 +98,8 @@ func (w *writer) constructorsOf(t *types.TypeName) (found []*types.Func) {
 			continue
 		}
 		result := f.Signature().Results().At(0).Type()
-		if namedOf(result) != nil && (isInstanceOf(result, t) || w.returns(f, t, maxCallDepth)) &&
-			!w.effectsOf(w.declarations[f]).does(registers) {
+		if namedOf(result) != nil && (isInstanceOf(result, t) || w.mayReturn(f, t, maxCallDepth)) &&
+			!w.effectsOf(w.declarations[f]).does(storesGlobal) {
 			found = append(found, f)
 		}
 	}
@@ -149,13 +149,13 @@ func (w *writer) guessedConstructor() (constructor, error) {
 		}
 		// The test must be inside the package to call an unexported function. callOf sets w.missing to the first
 		// parameter type for which it finds no value.
-		w.inside, w.missing = w.inside || !f.Exported(), ""
+		w.inPackage, w.missingType = w.inPackage || !f.Exported(), ""
 		switch c, ok := w.callOf(f, t); {
-		case ok && (w.missing == "" || w.isDraft): // In a draft, the user fills in missing values.
+		case ok && (w.missingType == "" || w.isDraft): // In a draft, the user fills in missing values.
 			return c, nil
 		case ok && lack == nil:
 			lack = fmt.Errorf("no test constructs it in a way that can be copied, and %s needs a value of %s",
-				f.Name(), w.missing)
+				f.Name(), w.missingType)
 		}
 	}
 	if lack != nil {
@@ -178,21 +178,21 @@ func (w *writer) literalOf(t *types.Named) (constructor, error) {
 		var value string
 		switch field.Type().Underlying().(type) {
 		case *types.Map, *types.Chan, *types.Interface, *types.Signature:
-			w.inside = true
-			value = w.argument(field.Type())
+			w.inPackage = true
+			value = w.guessArgument(field.Type())
 		case *types.Pointer: // A pointer to a zero value is seldom valid.
-			w.inside = true
-			call, _ := w.constructed(field.Type())
+			w.inPackage = true
+			call, _ := w.constructorCall(field.Type())
 			value = cmp.Or(w.standardValue(field.Type()), call)
 			if value == "" {
-				value = w.lacking(field.Type())
+				value = w.noteMissing(field.Type())
 			}
 		default:
 			continue
 		}
-		if w.missing != "" && !w.isDraft {
+		if w.missingType != "" && !w.isDraft {
 			return constructor{}, fmt.Errorf("no function returns a new one, no test constructs it in a way "+
-				"that can be copied, and its field %s needs a value of %s", field.Name(), w.missing)
+				"that can be copied, and its field %s needs a value of %s", field.Name(), w.missingType)
 		}
 		filled = append(filled, field.Name()+": "+value)
 	}

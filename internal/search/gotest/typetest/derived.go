@@ -12,26 +12,26 @@ import (
 // deriveName matches the names of methods that usually derive a new value from their receiver.
 var deriveName = regexp.MustCompile(`^(With|Named|New|Child|Sub|Tagged)`)
 
-// derives reports whether an operation returns another value of its receiver's type, as With of a logger does. The role
-// anyTime means that generated programs may call the operation at any time.
-func (o operation) derives() bool {
+// returnsOwnType reports whether an operation returns another value of its receiver's type, as With of a logger does.
+// The role anyTimeRole means that generated programs may call the operation at any time.
+func (o operation) returnsOwnType() bool {
 	results := o.signature.Results()
-	return o.role == anyTime && o.Signature().Recv() != nil && deriveName.MatchString(o.Name()) &&
+	return o.role == anyTimeRole && o.Signature().Recv() != nil && deriveName.MatchString(o.Name()) &&
 		results.Len() == 1 && types.Identical(results.At(0).Type(), o.receiver)
 }
 
-// derived returns a constructor that derives a value from the result of c, as in root.With(x).With(x).With(x). Three
-// calls expose an aliasing bug: after three appends a slice has spare capacity, which all further derived values share
-// unless they copy the slice.
-func (w *writer) derived(c constructor) (_ constructor, ok bool) {
+// derivedConstructor returns a constructor that derives a value from the result of c, as in
+// root.With(x).With(x).With(x). Three calls expose an aliasing bug: after three appends a slice has spare capacity,
+// which all further derived values share unless they copy the slice.
+func (w *writer) derivedConstructor(c constructor) (_ constructor, ok bool) {
 	for _, o := range w.operationsOf(c.result, w.methods) {
 		var arguments []string
-		w.missing = ""
+		w.missingType = ""
 		for _, t := range parametersOf(o) {
-			arguments = append(arguments, w.argument(t))
+			arguments = append(arguments, w.guessArgument(t))
 		}
 		hasSize := slices.Contains(arguments, "2") // "2" is the guess for a size, which the parent value may reject.
-		if o.derives() && !w.returnsReceiver(o.method) && len(arguments) > 0 && w.missing == "" && !hasSize {
+		if o.returnsOwnType() && !w.returnsReceiver(o.method) && len(arguments) > 0 && w.missingType == "" && !hasSize {
 			call := "." + o.Name() + "(" + strings.Join(arguments, ", ") + ")"
 			c.body = fmt.Sprintf("{\nroot := func() %s %s()\nreturn root%s\n}",
 				w.name(c.result), c.body, strings.Repeat(call, 3))

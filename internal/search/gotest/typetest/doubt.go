@@ -27,10 +27,10 @@ func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	calls := t.methodsOf(t.racingCalls(f.Program, f.Accesses))
 	isConcurrent := len(f.Program.Beside) > 1
 	isDoubtful := func(m method) bool {
-		return m.doubt != "" && (m.doubt != account.Aliased || slices.ContainsFunc(f.Accesses, Access.isInTest))
+		return m.misuseReason != "" && (m.misuseReason != account.Aliased || slices.ContainsFunc(f.Accesses, Access.isInTest))
 	}
 	if at := slices.IndexFunc(calls, isDoubtful); at >= 0 && isConcurrent {
-		return calls[at].doubt
+		return calls[at].misuseReason
 	}
 	allLock := hasField(t.named, isMutex) && every(calls, func(m method) bool { return m.does(locks) })
 	switch {

@@ -15,25 +15,25 @@ import (
 type action uint
 
 const (
-	guards    action = 1 << iota // uses a lock, an atomic variable or the like
-	signals                      // uses a channel or a WaitGroup
-	selects                      // has a select statement
-	joins                        // waits for a WaitGroup
-	spawns                       // starts a goroutine
-	sleeps                       // waits for a timer
-	ticks                        // starts a ticker or a timer
-	sweeps                       // synchronizes once for each of several parts, such as shards
-	registers                    // stores something in a variable of the package
-	locks                        // locks a mutex
-	unlocks                      // unlocks a mutex
-	blocks                       // may wait for something other than a mutex, or returns with a mutex locked
-	varies                       // has a result that depends on the scheduler by design, as TryLock does
-	stores                       // creates files
-	measures                     // reads the clock, or compares times
-	reflects                     // asks for the type of a value
-	awaits                       // waits for a channel, a Cond or a WaitGroup
-	closes                       // closes a channel
-	escapes                      // panics, or calls code that may end the process
+	guards       action = 1 << iota // uses a lock, an atomic variable or the like
+	signals                         // uses a channel or a WaitGroup
+	selects                         // has a select statement
+	joins                           // waits for a WaitGroup
+	spawns                          // starts a goroutine
+	sleeps                          // waits for a timer
+	ticks                           // starts a ticker or a timer
+	sweeps                          // synchronizes once for each of several parts, such as shards
+	storesGlobal                    // stores something in a variable of the package
+	locks                           // locks a mutex
+	unlocks                         // unlocks a mutex
+	blocks                          // may wait for something other than a mutex, or returns with a mutex locked
+	resultVaries                    // has a result that depends on the scheduler by design, as TryLock does
+	createsFiles                    // creates files
+	measures                        // reads the clock, or compares times
+	reflects                        // asks for the type of a value
+	awaits                          // waits for a channel, a Cond or a WaitGroup
+	closes                          // closes a channel
+	escapes                         // panics, or calls code that may end the process
 
 	synchronizes = guards | signals
 )
@@ -42,8 +42,8 @@ const (
 // type.
 type fields map[*types.Var]bool
 
-// meets reports whether two sets have an element in common.
-func (f fields) meets(other fields) bool {
+// intersects reports whether two sets have an element in common.
+func (f fields) intersects(other fields) bool {
 	for field := range f {
 		if other[field] {
 			return true
@@ -59,13 +59,13 @@ type effects struct {
 	// The fields that it changes and changes back, and the fields that it checks to return early.
 	undone, tests   fields
 	uses, assigns   fields              // the package-level variables that it uses, and the variables that it assigns
-	targets         map[*ast.Ident]bool // where the function itself writes or assigns
+	writtenNames    map[*ast.Ident]bool // where the function itself writes or assigns
 	calls, repeated []*ast.FuncDecl     // its callees; repeated has the callees in loops over elements
 }
 
 func newEffects() effects {
 	return effects{
-		touches: fields{}, writes: fields{}, uses: fields{}, assigns: fields{}, targets: map[*ast.Ident]bool{},
+		touches: fields{}, writes: fields{}, uses: fields{}, assigns: fields{}, writtenNames: map[*ast.Ident]bool{},
 		undone: fields{}, tests: fields{},
 	}
 }
@@ -192,14 +192,14 @@ func (p *Package) noteWrite(e *effects, target ast.Expr) {
 		_, isVariable := x.X.(*ast.Ident)
 		_, isCopy := p.typeOf(x.X).Underlying().(*types.Struct)
 		if v, ok := p.info.Uses[x.Sel].(*types.Var); ok && v.IsField() && (!isVariable || !isCopy) {
-			e.writes[v.Origin()], e.targets[x.Sel] = true, true
+			e.writes[v.Origin()], e.writtenNames[x.Sel] = true, true
 		}
 	case *ast.Ident:
 		if v, ok := p.info.Uses[x].(*types.Var); ok && v.Parent() == p.types.Scope() {
-			e.assigns[v], e.targets[x] = true, true
+			e.assigns[v], e.writtenNames[x] = true, true
 			switch v.Type().Underlying().(type) {
 			case *types.Map, *types.Pointer:
-				e.actions |= registers
+				e.actions |= storesGlobal
 			}
 		}
 	}
@@ -296,11 +296,11 @@ func actionOf(f *types.Func) action {
 	case "(*sync.Mutex).Unlock", "(*sync.RWMutex).Unlock", "(*sync.RWMutex).RUnlock", "(sync.Locker).Unlock":
 		return guards | unlocks
 	case "(*sync.Mutex).TryLock", "(*sync.RWMutex).TryLock", "(*sync.RWMutex).TryRLock":
-		return guards | varies
+		return guards | resultVaries
 	case "(*sync.Cond).Wait":
 		return guards | blocks | awaits
 	case "os.Create", "os.OpenFile", "os.Mkdir", "os.MkdirAll", "os.WriteFile", "io/ioutil.WriteFile":
-		return stores
+		return createsFiles
 	}
 	switch receiver := f.Signature().Recv(); {
 	case isSyncPackage(f.Pkg()):
@@ -349,8 +349,9 @@ func isInstanceOf(t types.Type, name *types.TypeName) bool {
 // maxCallDepth is how many levels of calls yields and returns follow.
 const maxCallDepth = 4
 
-// yields reports whether the first value of an expression may have the named type, directly or behind an interface.
-func (p *Package) yields(e ast.Expr, name *types.TypeName, depth int) bool {
+// mayYieldType reports whether the first value of an expression may have the named type, directly or behind an
+// interface.
+func (p *Package) mayYieldType(e ast.Expr, name *types.TypeName, depth int) bool {
 	t := p.typeOf(e)
 	if tuple, ok := t.(*types.Tuple); ok && tuple.Len() > 0 {
 		t = tuple.At(0).Type()
@@ -360,20 +361,20 @@ func (p *Package) yields(e ast.Expr, name *types.TypeName, depth int) bool {
 		return isInstanceOf(t, name)
 	}
 	if p.info.Types[call.Fun].IsType() && len(call.Args) == 1 {
-		return p.yields(call.Args[0], name, depth)
+		return p.mayYieldType(call.Args[0], name, depth)
 	}
 	callee := typeutil.StaticCallee(p.info, call)
-	return callee != nil && p.returns(callee, name, depth-1)
+	return callee != nil && p.mayReturn(callee, name, depth-1)
 }
 
-// returns reports whether the first result of a function may have the named type.
-func (p *Package) returns(function *types.Func, name *types.TypeName, depth int) bool {
+// mayReturn reports whether the first result of a function may have the named type.
+func (p *Package) mayReturn(function *types.Func, name *types.TypeName, depth int) bool {
 	f := p.declarations[function.Origin()]
 	if f == nil {
 		return false
 	}
 	for n := range ast.Preorder(f.Body) {
-		if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) > 0 && p.yields(r.Results[0], name, depth) {
+		if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) > 0 && p.mayYieldType(r.Results[0], name, depth) {
 			return true
 		}
 	}

@@ -30,20 +30,21 @@ var (
 	exclusiveDoc = regexp.MustCompile(`(?i)single[- ](producer|consumer|reader|writer)`)
 )
 
-// promises reports whether some part of a doc comment allows concurrent use, even if another part restricts it.
-func promises(doc string) bool {
+// allowsConcurrentUse reports whether some part of a doc comment allows concurrent use, even if another part restricts
+// it.
+func allowsConcurrentUse(doc string) bool {
 	return promisingDoc.MatchString(denyingDoc.ReplaceAllString(doc, "."))
 }
 
-// restricts reports whether the comment of a method limits when it may be called.
-func restricts(doc string) bool {
-	return (denyingDoc.MatchString(doc) || restrictedDoc.MatchString(doc)) && !promises(doc)
+// restrictsUse reports whether the comment of a method limits when it may be called.
+func restrictsUse(doc string) bool {
+	return (denyingDoc.MatchString(doc) || restrictedDoc.MatchString(doc)) && !allowsConcurrentUse(doc)
 }
 
 // docOf returns the comment of a type or a method in one line.
 func (p *Package) docOf(object types.Object) string {
 	var doc *ast.CommentGroup
-	for _, file := range p.inside {
+	for _, file := range p.ownFiles {
 		ast.Inspect(file, func(n ast.Node) bool {
 			if n == nil || !contains(n, object.Pos()) {
 				return false
@@ -101,14 +102,14 @@ func (s *subject) promise() promise {
 	var concurrent, guarded, synchronized int
 	doc, isTested := s.docOf(s.object), false
 	methods := slices.DeleteFunc(slices.Clone(s.methods), func(m method) bool {
-		return !m.isConcurrent() || m.doubt == account.Setter // A Setter may be meant only for setup.
+		return !m.isConcurrent() || m.misuseReason == account.Setter // A Setter may be meant only for setup.
 	})
 	state := fields{}
 	for _, m := range methods {
 		maps.Copy(state, m.writes)
 	}
 	for _, m := range methods {
-		if m.does(synchronizes) || m.touches.meets(state) { // The other methods need no lock.
+		if m.does(synchronizes) || m.touches.intersects(state) { // The other methods need no lock.
 			concurrent++
 		}
 		isTested = isTested || m.isTestedConcurrently() && m.does(synchronizes)
@@ -124,7 +125,7 @@ func (s *subject) promise() promise {
 	switch {
 	case s.isPackage():
 		return implied
-	case promises(doc) && len(s.methods) > 0, isTested && !isDenied, every(methods, method.isHandler) && !isDenied:
+	case allowsConcurrentUse(doc) && len(s.methods) > 0, isTested && !isDenied, every(methods, method.isHandler) && !isDenied:
 		return stated
 	case synchronized == 0, !s.isExposed() && !isTested:
 		return noPromise
@@ -143,7 +144,7 @@ func (s *subject) promise() promise {
 func (s *subject) isExposed() bool {
 	return s.object.Exported() || slices.ContainsFunc(s.functions, func(f *ast.FuncDecl) bool {
 		function, _ := s.info.Defs[f.Name].(*types.Func)
-		return f.Name.IsExported() && !s.isInTest(f.Pos()) && s.returns(function, s.object, maxCallDepth)
+		return f.Name.IsExported() && !s.isInTest(f.Pos()) && s.mayReturn(function, s.object, maxCallDepth)
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 // The generator reads the source and the comments of the types in testdata/evidence to decide which methods a test
 // calls, and how. A name such as Pump_2 is the second test of a type.
 func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
-	p, tests := testsWith(t, "./evidence", map[string][]string{
+	p, tests := generateAndCheck(t, "./evidence", map[string][]string{
 		"Library": {"Library).SetPaused", "Library).Sort"},
 		"Desk": {
 			`NewDesk(new(stub1ForTestTypes_Desk), func() net.Listener {`, "first = new(stub2ForTestTypes_Desk)",
@@ -53,7 +53,7 @@ func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 }
 
 func TestMissingValuesAreNamedAndMarked(t *testing.T) {
-	p, tests := testsWith(t, "./evidence", nil)
+	p, tests := generateAndCheck(t, "./evidence", nil)
 	require.Equal(t, []string{"Inspect (no value of reflect.Type)"}, tests["Desk"].LeftOut)
 	require.ErrorContains(t, tests["Scanner"].Problem, "NewScanner needs a value of reflect.Type")
 	for _, name := range []string{"Desk", "Scanner"} {
@@ -65,7 +65,7 @@ func TestMissingValuesAreNamedAndMarked(t *testing.T) {
 
 // A plain test reproduces a finding without ops.Check. Its stubs need other names than the stubs of the generated test.
 func TestAPlainTestHasStubsOfItsOwn(t *testing.T) {
-	p, tests := testsWith(t, "./evidence", nil)
+	p, tests := generateAndCheck(t, "./evidence", nil)
 	source := tests["Desk"].Source
 	head, _, _ := bytes.Cut(source, []byte("ops.Check"))
 	line := 1 + bytes.Count(head, []byte("\n"))

@@ -24,7 +24,7 @@ type excerpt struct {
 func (w *writer) copyValue(e ast.Expr) (body string, ok bool) {
 	x := &excerpt{writer: w}
 	text := x.copy(e)
-	return x.body(text), !x.failed && !x.waits && w.isInside(e.Pos()) == w.inside && !w.alwaysPanics(w.typeOf(e))
+	return x.body(text), !x.failed && !x.waits && w.isInPackage(e.Pos()) == w.inPackage && !w.alwaysPanics(w.typeOf(e))
 }
 
 // alwaysPanics reports whether a type is a stub whose only method begins with a panic.
@@ -166,7 +166,7 @@ func (x *excerpt) inlined(e ast.Expr, root types.Object) string {
 	case !isBasic:
 		return ""
 	}
-	return x.argument(t)
+	return x.guessArgument(t)
 }
 
 // destinationOf returns the package's field or parameter to which the node parent assigns or passes an expression, or
@@ -215,7 +215,7 @@ func (x *excerpt) callback(f *ast.FuncLit) string {
 	if last, ok := f.Body.List[len(f.Body.List)-1].(*ast.ReturnStmt); ok && !x.usesLocals(last, last) {
 		return x.copy(f.Type) + " { " + x.copy(last) + " }"
 	}
-	return x.function(signature)
+	return x.stubFunction(signature)
 }
 
 // receives reports whether some code receives from a channel.
@@ -238,7 +238,7 @@ func (x *excerpt) declare(object types.Object, until token.Pos) {
 		return
 	}
 	// A call that stores something in a package variable would carry state from one run to the next.
-	x.failed = x.failed || v == nil || v.value != nil && x.effectsIn(v.value).does(registers)
+	x.failed = x.failed || v == nil || v.value != nil && x.effectsIn(v.value).does(storesGlobal)
 	// The count of a WaitGroup is right only for the calls of the original test.
 	x.failed = x.failed || strings.TrimPrefix(object.Type().String(), "*") == "sync.WaitGroup"
 	if x.failed || slices.Contains(x.declared, object) {
@@ -264,9 +264,9 @@ func (x *excerpt) declaration(v *variable) string {
 	if v.value == nil {
 		return fmt.Sprintf("var %s %s", v.object.Name(), x.name(v.object.Type()))
 	}
-	names, check := slices.Repeat([]string{"_"}, v.of), ""
-	if results, ok := x.typeOf(v.value).(*types.Tuple); ok && v.index < v.of-1 && endsWithError(results) {
-		names[v.of-1], check = "err", checkError
+	names, check := slices.Repeat([]string{"_"}, v.resultCount), ""
+	if results, ok := x.typeOf(v.value).(*types.Tuple); ok && v.index < v.resultCount-1 && endsWithError(results) {
+		names[v.resultCount-1], check = "err", checkError
 	}
 	names[v.index] = v.object.Name()
 	return strings.Join(names, ", ") + " := " + x.copy(v.value) + check

@@ -34,16 +34,16 @@ func packageSubject(p *Package, u *usage) *subject {
 		// A function's role says when a generated test may call it: never if it ends the process (fatal), and only
 		// during the setup if it is configuring.
 		switch {
-		case m.isConstructor() && len(m.assigns) > 0 && !restricts(m.doc):
-		case !isLocking(m) && !m.uses.meets(state):
+		case m.isConstructor() && len(m.assigns) > 0 && !restrictsUse(m.doc):
+		case !isLocking(m) && !m.uses.intersects(state):
 			continue
 		case m.isFatal():
 			m.role = fatal
 		case !isLocking(m) && (m.isRestricted() || len(m.assigns) > 0),
 			m.isRestricted() && m.does(locks) != m.does(unlocks):
 			m.role = configuring
-		case restricts(m.doc):
-			m.doubt = account.Restricted
+		case restrictsUse(m.doc):
+			m.misuseReason = account.Restricted
 		}
 		// The package-level variables that a function uses and assigns take the place of a method's fields.
 		m.touches, m.writes = m.uses, m.assigns
@@ -76,7 +76,7 @@ func (s *subject) exportedFunctions() (all []method) {
 			continue
 		}
 		tested := slices.DeleteFunc(slices.Clone(s.usage.functionCalls), func(c testCall) bool { return c.method != f })
-		all = append(all, method{Func: f, effects: s.effectsOf(declaration), doc: s.docOf(f), tested: tested})
+		all = append(all, method{Func: f, effects: s.effectsOf(declaration), doc: s.docOf(f), inTests: tested})
 	}
 	return all
 }
@@ -91,12 +91,12 @@ func (s *subject) functionsOn(receiver types.Type) (operations []operation) {
 	for _, m := range s.exportedFunctions() {
 		parameters := slices.Collect(m.Signature().Params().Variables())
 		if len(parameters) == 0 || !types.Identical(parameters[0].Type(), receiver) ||
-			!s.directEffects(s.declarations[m.Func]).touches.meets(own) || s.roleOf(m, s.methods) != anyTime {
+			!s.directEffects(s.declarations[m.Func]).touches.intersects(own) || s.roleOf(m, s.methods) != anyTimeRole {
 			continue
 		}
-		s.adjust(&m, s.methods)
-		for i, c := range m.tested {
-			m.tested[i].CallExpr = &ast.CallExpr{Fun: c.Fun, Args: c.Args[min(1, len(c.Args)):], Ellipsis: c.Ellipsis}
+		s.completeRole(&m, s.methods)
+		for i, c := range m.inTests {
+			m.inTests[i].CallExpr = &ast.CallExpr{Fun: c.Fun, Args: c.Args[min(1, len(c.Args)):], Ellipsis: c.Ellipsis}
 		}
 		operations = append(operations, operation{m, receiver, types.NewSignatureType(nil, nil, nil,
 			types.NewTuple(parameters[1:]...), m.Signature().Results(), m.Signature().Variadic())})

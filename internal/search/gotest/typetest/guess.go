@@ -16,7 +16,7 @@ func (w *writer) arguments(signature *types.Signature) (texts []string) {
 			break
 		}
 		parameter := signature.Params().At(i)
-		texts = append(texts, cmp.Or(w.temporaryPath(parameter), w.argument(parameter.Type())))
+		texts = append(texts, cmp.Or(w.temporaryPath(parameter), w.guessArgument(parameter.Type())))
 	}
 	return texts
 }
@@ -56,12 +56,12 @@ func (w *writer) standardValue(t types.Type) string {
 		func(match string) string { return w.qualified(strings.Trim(match, "{}."), "") })
 }
 
-// argument returns a value that functions are likely to accept.
-func (w *writer) argument(t types.Type) string {
+// guessArgument returns a value that functions are likely to accept.
+func (w *writer) guessArgument(t types.Type) string {
 	if text := w.standardValue(t); text != "" {
 		return text
 	}
-	call, hasConstructor := w.constructed(t)
+	call, hasConstructor := w.constructorCall(t)
 	if text := cmp.Or(call, w.configuration(t)); text != "" {
 		return text
 	}
@@ -95,17 +95,17 @@ func (w *writer) argument(t types.Type) string {
 			return value
 		}
 	case *types.Signature:
-		return w.function(u)
+		return w.stubFunction(u)
 	}
 	if hasConstructor || types.IsInterface(t) {
-		return w.lacking(t)
+		return w.noteMissing(t)
 	}
 	return "nil"
 }
 
-// lacking notes that no value of a type is known, and returns a placeholder for the value.
-func (w *writer) lacking(t types.Type) string {
-	w.missing = cmp.Or(w.missing, shortName(t))
+// noteMissing notes that no value of a type is known, and returns a placeholder for the value.
+func (w *writer) noteMissing(t types.Type) string {
+	w.missingType = cmp.Or(w.missingType, shortName(t))
 	if w.isDraft {
 		return "nil /* EDIT: a value of " + shortName(t) + " */"
 	}
@@ -124,26 +124,26 @@ func (w *writer) configuration(t types.Type) string {
 		_, isFunction := field.Type().Underlying().(*types.Signature)
 		if basic, ok := field.Type().(*types.Basic); field.Exported() &&
 			(isFunction || ok && basic.Info()&types.IsInteger != 0) {
-			text += field.Name() + ": " + w.argument(field.Type()) + ",\n"
+			text += field.Name() + ": " + w.guessArgument(field.Type()) + ",\n"
 		}
 	}
 	return text + "}"
 }
 
-// function returns a function literal that returns zero values. If its first result is an empty interface, it returns a
-// new object instead: such a function is often the factory of a pool, and pools refuse nil.
-func (w *writer) function(s *types.Signature) string {
+// stubFunction returns a function literal that returns zero values. If its first result is an empty interface, it
+// returns a new object instead: such a function is often the factory of a pool, and pools refuse nil.
+func (w *writer) stubFunction(s *types.Signature) string {
 	if s.Results().Len() > 0 {
 		if u, ok := s.Results().At(0).Type().Underlying().(*types.Interface); ok && u.Empty() {
-			return w.literal(s, 0, "made", "made = new(int)")
+			return w.funcLiteral(s, 0, "made", "made = new(int)")
 		}
 	}
-	return w.literal(s, 0, "_", "")
+	return w.funcLiteral(s, 0, "_", "")
 }
 
-// literal returns a function literal with the signature s. The result at index result is called name, so that statement
-// can assign to it. All other results are zero values.
-func (w *writer) literal(s *types.Signature, result int, name, statement string) string {
+// funcLiteral returns a function literal with the signature s. The result at index result is called name, so that
+// statement can assign to it. All other results are zero values.
+func (w *writer) funcLiteral(s *types.Signature, result int, name, statement string) string {
 	var parameters []string
 	for parameter := range s.Params().Variables() {
 		parameters = append(parameters, w.name(parameter.Type()))
@@ -172,7 +172,7 @@ var (
 // that is copied from a test may not be writable, and would carry files from one run to the next.
 func (w *writer) temporaryPath(v *types.Var) string {
 	switch {
-	case v == nil || v.Type() != types.Typ[types.String] || !w.does(stores):
+	case v == nil || v.Type() != types.Typ[types.String] || !w.does(createsFiles):
 	case folderName.MatchString(v.Name()):
 		return "t.TempDir()"
 	case fileName.MatchString(v.Name()):
@@ -184,9 +184,9 @@ func (w *writer) temporaryPath(v *types.Var) string {
 // maxNesting bounds how deeply constructor calls are nested in a guessed argument.
 const maxNesting = 2
 
-// constructed returns a call of a constructor for a type of the package, or "". It also reports whether the type has
-// any constructor, in which case its zero value is probably invalid.
-func (w *writer) constructed(t types.Type) (call string, hasConstructor bool) {
+// constructorCall returns a call of a constructor for a type of the package, or "". It also reports whether the type
+// has any constructor, in which case its zero value is probably invalid.
+func (w *writer) constructorCall(t types.Type) (call string, hasConstructor bool) {
 	named := namedOf(t)
 	if named == nil || named.Obj().Pkg() != w.types {
 		return "", false
@@ -199,13 +199,13 @@ func (w *writer) constructed(t types.Type) (call string, hasConstructor bool) {
 	}
 	for _, f := range all {
 		s, inner := f.Signature(), *w
-		if w.nesting == maxNesting || !f.Exported() && !w.inside || s.TypeParams().Len() > 0 ||
+		if w.nesting == maxNesting || !f.Exported() && !w.inPackage || s.TypeParams().Len() > 0 ||
 			!types.AssignableTo(s.Results().At(0).Type(), t) {
 			continue
 		}
-		inner.nesting, inner.missing = w.nesting+1, ""
+		inner.nesting, inner.missingType = w.nesting+1, ""
 		switch c, _ := inner.callOf(f, named); {
-		case inner.missing != "":
+		case inner.missingType != "":
 		case s.Results().Len() == 1:
 			return w.objectName(f) + "(" + strings.Join(inner.arguments(s), ", ") + ")", true
 		case types.AssignableTo(c.result, t):

@@ -87,6 +87,6 @@ func TestCommentsPromiseOrRestrictConcurrentUse(t *testing.T) {
 		"It is thread-safe, but its iterators are not thread-safe.": {true, false},
 		"Get does not block.":                                       {false, false},
 	} {
-		require.Equal(t, want, [2]bool{promises(doc), restricts(doc)}, doc)
+		require.Equal(t, want, [2]bool{allowsConcurrentUse(doc), restrictsUse(doc)}, doc)
 	}
 }

@@ -39,17 +39,17 @@ type Package struct {
 	IsOwn        bool   // the package is in a main module
 	Problem      error  // why the package cannot be analyzed
 
-	positions       *token.FileSet
-	texts           map[string][]byte // by file name
-	inside, outside []*ast.File       // the package with its own test files, and its external _test package
-	types           *types.Package
-	info            *types.Info // type information for the files in inside and outside
-	importer        *importer
-	functions       []*ast.FuncDecl // the functions with a body, in the order of the source
-	declarations    map[types.Object]*ast.FuncDecl
-	effects         map[*ast.FuncDecl]effects // the cache of directEffects
-	locksets        map[*types.Func]*lockset
-	features        map[string]bool // nil until isFeature is called
+	positions         *token.FileSet
+	texts             map[string][]byte // by file name
+	ownFiles, outside []*ast.File       // the package with its own test files, and its external _test package
+	types             *types.Package
+	info              *types.Info // type information for the files in inside and outside
+	importer          *importer
+	functions         []*ast.FuncDecl // the functions with a body, in the order of the source
+	declarations      map[types.Object]*ast.FuncDecl
+	effects           map[*ast.FuncDecl]effects // the cache of directEffects
+	locksets          map[*types.Func]*lockset
+	features          map[string]bool // nil until isFeature is called
 }
 
 // Load reads the packages that match patterns in a folder. flags are for go list. It compiles only their imports, and
@@ -106,14 +106,14 @@ func newPackage(l listed, exportOf func(string) string) *Package {
 		return p
 	}
 	p.importer = &importer{p.positions, exportOf, map[string]*types.Package{"unsafe": types.Unsafe}}
-	p.inside, p.outside = p.parse(slices.Concat(l.GoFiles, l.CgoFiles, l.TestGoFiles)), p.parse(l.XTestGoFiles)
+	p.ownFiles, p.outside = p.parse(slices.Concat(l.GoFiles, l.CgoFiles, l.TestGoFiles)), p.parse(l.XTestGoFiles)
 	var err error
-	p.types, err = p.check(p.Path, p.inside, p.info, func(at token.Pos) bool {
+	p.types, err = p.check(p.Path, p.ownFiles, p.info, func(at token.Pos) bool {
 		return p.IsOwn && len(l.CgoFiles) == 0 && !p.isInTest(at)
 	})
 	p.Problem, p.importer.known[p.Path] = cmp.Or(p.Problem, err), p.types
 	_, _ = p.check(p.Path+"_test", p.outside, p.info, p.isInTest) // The compiler reports the errors of tests.
-	for _, file := range slices.Concat(p.inside, p.outside) {
+	for _, file := range slices.Concat(p.ownFiles, p.outside) {
 		for _, declaration := range file.Decls {
 			if f, ok := declaration.(*ast.FuncDecl); ok && f.Body != nil && p.info.Defs[f.Name] != nil {
 				p.functions, p.declarations[p.info.Defs[f.Name]] = append(p.functions, f), f
@@ -163,7 +163,7 @@ func (p *Package) Check(source []byte) (*packages.Package, error) {
 	if err != nil {
 		return nil, err
 	}
-	path, others := p.Path, p.inside
+	path, others := p.Path, p.ownFiles
 	if file.Name.Name != p.types.Name() {
 		path, others = path+"_test", p.outside
 	}
@@ -206,9 +206,9 @@ func (p *Package) isInTest(at token.Pos) bool {
 	return strings.HasSuffix(p.positions.PositionFor(at, false).Filename, "_test.go")
 }
 
-// isInside reports whether a position is in the package itself, and not in its external tests.
-func (p *Package) isInside(at token.Pos) bool {
-	return slices.ContainsFunc(p.inside, func(f *ast.File) bool { return contains(f, at) })
+// isInPackage reports whether a position is in the package itself, and not in its external tests.
+func (p *Package) isInPackage(at token.Pos) bool {
+	return slices.ContainsFunc(p.ownFiles, func(f *ast.File) bool { return contains(f, at) })
 }
 
 func (p *Package) text(from, to token.Pos) string {

@@ -80,7 +80,7 @@ func (p *Package) addAccesses(l *lockset, function *types.Func, outer protection
 			case *ast.Ident:
 				if v, ok := p.info.Uses[n].(*types.Var); ok && (v.IsField() || direct.uses[v]) {
 					weaken(l.reads, v.Origin(), heldAt(n))
-					if direct.targets[n] {
+					if direct.writtenNames[n] {
 						weaken(l.writes, v.Origin(), heldAt(n))
 					}
 				}
@@ -93,7 +93,7 @@ func (p *Package) addAccesses(l *lockset, function *types.Func, outer protection
 // addAtomicWrites records the variables that a call of package sync or sync/atomic changes as protected writes, so that
 // an unsynchronized read of such a variable counts as lacking a lock.
 func (p *Package) addAtomicWrites(l *lockset, call *ast.CallExpr, direct effects) {
-	for name := range direct.targets {
+	for name := range direct.writtenNames {
 		if v, ok := p.info.Uses[name].(*types.Var); ok && contains(call, name.Pos()) {
 			weaken(l.writes, v.Origin(), exclusive)
 		}

@@ -16,7 +16,7 @@ import (
 type role int
 
 const (
-	anyTime     role = iota
+	anyTimeRole role = iota
 	starting         // before the other calls
 	restarting       // before the other calls, and once beside them
 	mayStart         // before the other calls, and at any time
@@ -37,22 +37,22 @@ type method struct {
 	*types.Func
 	effects // what its code may do: m.does(guards) for locks and atomics, signals for channels and WaitGroups
 	doc     string
-	tested  []testCall // its calls in the package's own tests
+	inTests []testCall // its calls in the package's own tests
 	role    role
-	// doubt says why concurrent calls may not be allowed, although programs make them. It is empty if concurrent calls
-	// are allowed.
-	doubt      account.Reason
-	isOfHandle bool // the method's receiver is a value that the subject returns
-	// launches says that this method starts another method with the role serving. A program never calls both.
-	launches bool
+	// misuseReason says why concurrent calls may not be allowed, although programs make them. It is empty if concurrent
+	// calls are allowed.
+	misuseReason account.Reason
+	isOfHandle   bool // the method's receiver is a value that the subject returns
+	// startsLoop says that this method starts another method with the role serving. A program never calls both.
+	startsLoop bool
 }
 
 func (m method) isTestedConcurrently() bool {
-	return slices.ContainsFunc(m.tested, func(c testCall) bool { return c.isConcurrent })
+	return slices.ContainsFunc(m.inTests, func(c testCall) bool { return c.isConcurrent })
 }
 
 func (m method) isConcurrent() bool {
-	return m.role == anyTime || m.role == restarting || m.role == mayStart || m.role == mayClose || m.isClosing()
+	return m.role == anyTimeRole || m.role == restarting || m.role == mayStart || m.role == mayClose || m.isClosing()
 }
 
 func (m method) isClosing() bool { return m.role == closing || m.role == closingSafe }
@@ -79,7 +79,7 @@ func (m method) returnsData() bool {
 }
 
 // isRestricted reports whether the name or the comment of a method limits its use.
-func (m method) isRestricted() bool { return restricts(m.doc) || unsafeName.MatchString(m.Name()) }
+func (m method) isRestricted() bool { return restrictsUse(m.doc) || unsafeName.MatchString(m.Name()) }
 
 // does reports whether any method has one of the actions in a.
 func (s *subject) does(a action) bool {
@@ -109,7 +109,7 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 	hasExported, tested := slices.ContainsFunc(all, (*types.Func).Exported), s.usage.callsOn(s.Package, t.Obj())
 	for _, f := range all {
 		m := method{Func: f, effects: s.effectsOf(s.bodiesOf(f)...), doc: s.docOfMethod(f)}
-		m.tested = slices.DeleteFunc(slices.Clone(tested), func(c testCall) bool { return c.method.Name() != f.Name() })
+		m.inTests = slices.DeleteFunc(slices.Clone(tested), func(c testCall) bool { return c.method.Name() != f.Name() })
 		isCallable := f.Exported() || !hasExported && !t.Obj().Exported()
 		if isCallable && !s.isInTest(f.Pos()) {
 			methods = append(methods, m)
@@ -123,36 +123,36 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 		methods[i].role = s.roleOf(m, methods)
 		// A result that depends on a field which some method changes only temporarily varies with the schedule. m.tests
 		// are the fields that m checks to return early, and m.touches all the fields that it uses.
-		if m.Signature().Results().Len() > 0 && m.tests.meets(undone) || m.isObserver() && m.touches.meets(undone) {
-			methods[i].actions |= varies
+		if m.Signature().Results().Len() > 0 && m.tests.intersects(undone) || m.isObserver() && m.touches.intersects(undone) {
+			methods[i].actions |= resultVaries
 		}
 	}
 	for i := range methods {
-		s.adjust(&methods[i], methods)
+		s.completeRole(&methods[i], methods)
 	}
 	return methods
 }
 
-// adjust completes the role of a method from the roles of the other methods.
-func (s *subject) adjust(m *method, all []method) {
-	m.launches = m.role != serving && slices.ContainsFunc(all, func(loop method) bool {
+// completeRole completes the role of a method from the roles of the other methods.
+func (s *subject) completeRole(m *method, all []method) {
+	m.startsLoop = m.role != serving && slices.ContainsFunc(all, func(loop method) bool {
 		return loop.role == serving && s.startsInBackground(s.bodiesOf(m.Func), loop)
 	})
 	switch {
-	case m.launches && m.role == anyTime:
+	case m.startsLoop && m.role == anyTimeRole:
 		m.role = starting
-	case (m.role == anyTime || m.role == mayStart) && m.does(closes) && m.Signature().Params().Len() == 0 &&
+	case (m.role == anyTimeRole || m.role == mayStart) && m.does(closes) && m.Signature().Params().Len() == 0 &&
 		s.startsGoroutines(all) && !slices.ContainsFunc(all, method.isClosing):
 		m.role = mayClose // Leaks are looked for only after a closing call, so the type needs one.
 	}
 	switch {
 	case !m.isConcurrent():
-	case restricts(m.doc) && m.does(synchronizes):
-		m.doubt = account.Restricted
+	case restrictsUse(m.doc) && m.does(synchronizes):
+		m.misuseReason = account.Restricted
 	case aliasDoc.MatchString(m.doc) && s.exposesState(*m):
-		m.doubt = account.Aliased
-	case m.role == anyTime && s.isSetter(*m, all) && !m.writes.meets(s.stateOf(all)):
-		m.doubt = account.Setter
+		m.misuseReason = account.Aliased
+	case m.role == anyTimeRole && s.isSetter(*m, all) && !m.writes.intersects(s.stateOf(all)):
+		m.misuseReason = account.Setter
 	}
 }
 
@@ -214,27 +214,27 @@ func (s *subject) roleOf(m method, all []method) role {
 	case stopsBackground(m, all):
 		return closing
 	case joinName.MatchString(name) && m.does(joins) &&
-		(len(m.tested) > 0 && !m.isTestedConcurrently() || slices.ContainsFunc(all, takesTask)):
+		(len(m.inTests) > 0 && !m.isTestedConcurrently() || slices.ContainsFunc(all, takesTask)):
 		return joining
 	case m.isHandler():
-		return anyTime
+		return anyTimeRole
 	case !isSynchronized && slices.ContainsFunc(all, method.isHandler):
 		return configuring
 	case !isSynchronized:
-		return anyTime
+		return anyTimeRole
 	case unsafeName.MatchString(name) && len(all) > 2 && s.leavesLockToCaller(m):
 		return forbidden
-	case !m.does(synchronizes) && (restricts(m.doc) || s.callsSetup(m, all) || s.converts(m)),
+	case !m.does(synchronizes) && (restrictsUse(m.doc) || s.callsSetup(m, all) || s.converts(m)),
 		s.isSetter(m, all) && s.isSetup(m, all):
 		return configuring
 	}
-	return anyTime
+	return anyTimeRole
 }
 
 // leavesLockToCaller reports whether a method does not synchronize, only locks or only unlocks, or writes without the
 // mutex of its type.
 func (s *subject) leavesLockToCaller(m method) bool {
-	return !m.does(synchronizes) || m.does(locks|varies) != m.does(unlocks) ||
+	return !m.does(synchronizes) || m.does(locks|resultVaries) != m.does(unlocks) ||
 		!m.does(locks) && len(m.writes) > 0 && hasField(s.named, isMutex)
 }
 
@@ -242,10 +242,10 @@ func (s *subject) leavesLockToCaller(m method) bool {
 func (s *subject) roleOfStart(m method) role {
 	switch {
 	case m.Signature().Results().Len() > 1: // The method opens something else, such as a stream.
-		return anyTime
+		return anyTimeRole
 	case s.expectsRestart(m) && !m.does(spawns):
 		return mayStart
-	case s.expectsRestart(m), m.does(signals) && len(m.tested) == 0:
+	case s.expectsRestart(m), m.does(signals) && len(m.inTests) == 0:
 		return restarting
 	}
 	return starting
@@ -254,16 +254,16 @@ func (s *subject) roleOfStart(m method) role {
 // roleOfClose returns the role of a method with a name such as Close.
 func (s *subject) roleOfClose(m method) role {
 	isRepeated := func(c testCall) bool {
-		return c.receiver != nil && slices.ContainsFunc(m.tested, func(other testCall) bool {
+		return c.receiver != nil && slices.ContainsFunc(m.inTests, func(other testCall) bool {
 			return other.receiver == c.receiver && other.CallExpr != c.CallExpr
 		})
 	}
 	switch {
-	case restricts(m.doc) && !m.does(synchronizes):
+	case restrictsUse(m.doc) && !m.does(synchronizes):
 		return joining
 	case m.does(spawns) && !m.does(awaits|closes), m.does(guards|selects) && m.returnsData():
 		return mayClose
-	case m.does(guards | selects), s.isIdempotent(m), slices.ContainsFunc(m.tested, isRepeated):
+	case m.does(guards | selects), s.isIdempotent(m), slices.ContainsFunc(m.inTests, isRepeated):
 		return closingSafe
 	}
 	return closing
@@ -277,8 +277,8 @@ func (s *subject) isLoop(m method) bool {
 			!closeName.MatchString(m.Name()) && slices.ContainsFunc(s.usage.calls, isDetached)
 	}
 	// Allow a few direct calls: a test may pass an invalid argument, with which even a loop returns at once.
-	direct := slices.DeleteFunc(slices.Clone(m.tested), func(c testCall) bool { return c.isConcurrent })
-	return slices.ContainsFunc(m.tested, isDetached) || m.does(selects) && 2*len(direct) < len(m.tested) ||
+	direct := slices.DeleteFunc(slices.Clone(m.inTests), func(c testCall) bool { return c.isConcurrent })
+	return slices.ContainsFunc(m.inTests, isDetached) || m.does(selects) && 2*len(direct) < len(m.inTests) ||
 		m.does(awaits) && !m.returnsData() && len(direct) == 0 && s.startsInBackground(s.functions, m)
 }
 
@@ -343,7 +343,7 @@ func takesFunction(m method) bool {
 // isSetter reports whether a method changes something without synchronization, while nothing shows that it may run
 // beside others. Such a method is either meant for setup, or lacks a lock by mistake.
 func (s *subject) isSetter(m method, all []method) bool {
-	return !m.does(synchronizes) && !m.isTestedConcurrently() && !promises(m.doc) && len(m.writes) > 0 &&
+	return !m.does(synchronizes) && !m.isTestedConcurrently() && !allowsConcurrentUse(m.doc) && len(m.writes) > 0 &&
 		slices.ContainsFunc(all, func(other method) bool { return other.does(synchronizes) })
 }
 
@@ -363,13 +363,13 @@ func (s *subject) stateOf(all []method) fields {
 func (s *subject) isSetup(m method, all []method) bool {
 	isEarly := func(c testCall) bool {
 		return c.receiver != nil && !slices.ContainsFunc(all, func(other method) bool {
-			return other.does(synchronizes) && slices.ContainsFunc(other.tested, func(before testCall) bool {
+			return other.does(synchronizes) && slices.ContainsFunc(other.inTests, func(before testCall) bool {
 				return before.receiver == c.receiver && before.Pos() < c.Pos() && !before.isDeferred
 			})
 		})
 	}
 	isOption := strings.HasPrefix(m.Name(), "With") && takesFunction(m) || s.returnsReceiver(m)
-	return setupName.MatchString(m.Name()) || isOption || every(m.tested, isEarly)
+	return setupName.MatchString(m.Name()) || isOption || every(m.inTests, isEarly)
 }
 
 // converts reports whether a method is a step of a builder that continues with another type of the package.
@@ -386,6 +386,6 @@ func (s *subject) callsSetup(m method, all []method) bool {
 	return slices.ContainsFunc(all, func(other method) bool {
 		return every(s.bodiesOf(m.Func), func(f *ast.FuncDecl) bool {
 			return slices.Contains(s.directEffects(f).calls, s.declarations[other.Origin()])
-		}) && restricts(other.doc)
+		}) && restrictsUse(other.doc)
 	})
 }

@@ -34,8 +34,8 @@ func (p *Package) pairsOf(methods []method) (pairs []pair) {
 	for _, a := range methods {
 		partners := 0
 		for _, b := range methods {
-			// The role anyTime allows any number of calls, so such a method can also be paired with itself.
-			if partners < maxPartners && (a.Func != b.Func || a.role == anyTime) &&
+			// The role anyTimeRole allows any number of calls, so such a method can also be paired with itself.
+			if partners < maxPartners && (a.Func != b.Func || a.role == anyTimeRole) &&
 				p.locksetOf(a.Func).lacksLock(p.locksetOf(b.Func)) && add(a, b, suspectRank) {
 				partners++
 			}
@@ -73,7 +73,7 @@ func weightOf(t Test, pairs []pair) int {
 // that closes the object ranks highest, then a reader with a writer of the same variable, then two writers.
 func rankOf(a, b method) int {
 	// writes has the fields that a method changes, and touches the fields that it uses at all.
-	conflicts := a.writes.meets(b.touches) || b.writes.meets(a.touches)
+	conflicts := a.writes.intersects(b.touches) || b.writes.intersects(a.touches)
 	switch {
 	case a.isClosing() || b.isClosing():
 		return 4
@@ -81,27 +81,27 @@ func rankOf(a, b method) int {
 		return 3
 	case conflicts:
 		return 2
-	case a.does(synchronizes) && b.does(synchronizes) && a.touches.meets(b.touches):
+	case a.does(synchronizes) && b.does(synchronizes) && a.touches.intersects(b.touches):
 		return 1
 	}
 	return 0
 }
 
 func areTestedTogether(a, b method) bool {
-	return slices.ContainsFunc(a.tested, func(x testCall) bool {
+	return slices.ContainsFunc(a.inTests, func(x testCall) bool {
 		return x.isConcurrent &&
-			slices.ContainsFunc(b.tested, func(y testCall) bool { return y.isConcurrent && x.test == y.test })
+			slices.ContainsFunc(b.inTests, func(y testCall) bool { return y.isConcurrent && x.test == y.test })
 	})
 }
 
-// aims returns the settings that aim programs at pairs of methods, in the order of the pairs.
-func (w *writer) aims(pairs []pair) (settings []string) {
+// pairSettings returns the settings that aim programs at pairs of methods, in the order of the pairs.
+func (w *writer) pairSettings(pairs []pair) (settings []string) {
 	for len(pairs) > 0 {
 		first, names := pairs[0], []string{strconv.Quote(pairs[0].a)}
 		for ; len(pairs) > 0 && pairs[0].a == first.a; pairs = pairs[1:] {
 			names = append(names, strconv.Quote(pairs[0].b))
 		}
-		settings = append(settings, w.ops("Beside", names...)) // ops.Beside calls these methods concurrently
+		settings = append(settings, w.opsCall("Beside", names...)) // ops.Beside calls these methods concurrently
 	}
 	return settings
 }

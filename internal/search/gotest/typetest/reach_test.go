@@ -11,9 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// testsWith generates the tests for the types of a package in testdata, and returns them by name. It checks that the
-// source of each test in want contains the listed fragments.
-func testsWith(t *testing.T, pattern string, want map[string][]string) (*Package, map[string]Test) {
+// generateAndCheck generates the tests for the types of a package in testdata, and returns them by name. It checks that
+// the source of each test in want contains the listed fragments.
+func generateAndCheck(t *testing.T, pattern string, want map[string][]string) (*Package, map[string]Test) {
 	found, err := Load(t.Context(), "testdata", nil, []string{pattern})
 	require.NoError(t, err)
 	tests := map[string]Test{}
@@ -38,7 +38,7 @@ func parse(t *testing.T, text string) program.Program {
 // The generator must choose useful ways to construct each type, and decide how each method is called. Package.Doubt
 // returns why a failure of a generated test may not be a bug.
 func TestUsefulConstructionsAndRolesAreChosen(t *testing.T) {
-	p, tests := testsWith(t, "./choice", map[string][]string{
+	p, tests := generateAndCheck(t, "./choice", map[string][]string{
 		"reporter": {
 			"value.Emit(started{})", "return io.Discard", "io.Closer.Close", " Gauge.Add,",
 			"result := value.Next()", "Reporter.Done,", `}), ops.Beside("Total", "Add"`,
@@ -60,7 +60,7 @@ func race(t *testing.T, text string, accesses ...Access) Failure {
 }
 
 func TestGeneratedValuesAndArgumentsReachMoreOfATypesCode(t *testing.T) {
-	p, tests := testsWith(t, "./reach", map[string][]string{
+	p, tests := generateAndCheck(t, "./reach", map[string][]string{
 		"Log_2": {`return root.With("a", "a").With("a", "a").With("a", "a")`, "value.With(arg1, arg2)"},
 		"Table": {
 			"reach.NewTable(reach.NewAlways())", "reach.Entry.Drop", "ops.First(time.Sleep)", `last = errors.New(`,

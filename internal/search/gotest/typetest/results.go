@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// consuming returns statements that make a call, use its first result as a caller would, and return its results. It
-// returns "" if the result need not be used.
-func (v *values) consuming(o operation, call string) string {
+// callAndUseResult returns statements that make a call, use its first result as a caller would, and return its results.
+// It returns "" if the result need not be used.
+func (v *values) callAndUseResult(o operation, call string) string {
 	var use string
 	switch {
 	case o.isDrained():
@@ -35,7 +35,7 @@ var signalName = regexp.MustCompile(`Done|Close|Stop|Ready|Wait|Shutdown`)
 // returns, as a subscriber would.
 func (m method) isDrained() bool {
 	results := m.Signature().Results()
-	if results.Len() == 0 || m.role != anyTime { // Only a method that may be called at any time is drained.
+	if results.Len() == 0 || m.role != anyTimeRole { // Only a method that may be called at any time is drained.
 		return false
 	}
 	channel, ok := results.At(0).Type().Underlying().(*types.Chan)

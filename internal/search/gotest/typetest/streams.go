@@ -77,7 +77,7 @@ func (p *Package) isPrivate(channel ast.Expr) bool {
 		return false
 	}
 	isPrivate := true
-	for _, file := range p.inside {
+	for _, file := range p.ownFiles {
 		ast.PreorderStack(file, nil, func(n ast.Node, outer []ast.Node) bool {
 			e, ok := n.(ast.Expr)
 			if !ok || p.variableOf(e) != v {

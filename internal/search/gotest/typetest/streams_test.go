@@ -15,7 +15,7 @@ import (
 // A failure is doubted if the generated test may have caused it, here by not reading a channel. streams.go marks a send
 // as "unread" if the type's caller could receive from the channel, and as "private" if it could not.
 func TestBlockedSendIsDoubtedOnlyIfTheCallerCouldReceiveFromIt(t *testing.T) {
-	p, tests := testsWith(t, "./streams", nil)
+	p, tests := generateAndCheck(t, "./streams", nil)
 	file := filepath.Join(p.Folder, "streams.go")
 	source, err := os.ReadFile(file)
 	require.NoError(t, err)

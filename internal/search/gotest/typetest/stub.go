@@ -25,7 +25,7 @@ func (w *writer) stubOf(t types.Type, u *types.Interface) string {
 	if known := w.stubs[t.String()]; known != nil {
 		return "new(" + known.name + ")"
 	}
-	isHidden := func(m *types.Func) bool { return !m.Exported() && (m.Pkg() != w.types || !w.inside) }
+	isHidden := func(m *types.Func) bool { return !m.Exported() && (m.Pkg() != w.types || !w.inPackage) }
 	if len(w.stubs) == maxStubs || slices.ContainsFunc(slices.Collect(u.Methods()), isHidden) {
 		return ""
 	}
@@ -54,14 +54,14 @@ func (w *writer) stubMethod(m *types.Func) string {
 	statement := ""
 	if s.Results().Len() > 0 && needsObject(s.Results().At(0).Type()) {
 		// Skip a guessed value that uses the test's variable t, which is not in scope in a method.
-		if value := inner.argument(s.Results().At(0).Type()); !slices.Contains(wordsOf(value), "t") {
+		if value := inner.guessArgument(s.Results().At(0).Type()); !slices.Contains(wordsOf(value), "t") {
 			statement = "first = " + value
 		}
 	}
 	if statement == "" {
-		return strings.TrimPrefix(w.literal(s, 0, "_", ""), "func")
+		return strings.TrimPrefix(w.funcLiteral(s, 0, "_", ""), "func")
 	}
-	return strings.TrimPrefix(w.literal(s, 0, "first", statement), "func")
+	return strings.TrimPrefix(w.funcLiteral(s, 0, "first", statement), "func")
 }
 
 // needsObject reports whether callers probably use a result without a test for nil.

@@ -89,14 +89,14 @@ func (p *Package) Tests() (tests []Test) {
 			tests = append(tests, Test{Type: name.Name(), Name: Prefix + name.Name(), Problem: problem})
 		default:
 			// Types behind one interface may share their constructors.
-			tests = append(tests, slices.DeleteFunc(s.write(Prefix+name.Name()), func(t Test) bool {
+			tests = append(tests, slices.DeleteFunc(s.generateTests(Prefix+name.Name()), func(t Test) bool {
 				return t.Problem == nil &&
 					slices.ContainsFunc(tests, func(other Test) bool { return other.call == t.call })
 			})...)
 		}
 	}
 	if s := packageSubject(p, usage); slices.ContainsFunc(s.methods, method.isConcurrent) {
-		tests = append(tests, s.write(Prefix+packageName)...)
+		tests = append(tests, s.generateTests(Prefix+packageName)...)
 	}
 	return tests
 }
@@ -118,7 +118,7 @@ func (p *Package) Stored(name string, source []byte) Test {
 	}
 	for key, m := range test.methods {
 		if !bytes.Contains(source, []byte(m.remark())) {
-			m.doubt = ""
+			m.misuseReason = ""
 			test.methods[key] = m
 		}
 	}
@@ -204,8 +204,8 @@ func (p *Package) draft(name string) (Test, error) {
 	}
 	s.isDraft = true
 	first, size := utf8.DecodeRuneInString(s.object.Name())
-	for i, test := range s.write(fmt.Sprintf("Test%c%sOperations", unicode.ToUpper(first), s.object.Name()[size:])) {
-		if numbered(typeName, i) == name {
+	for i, test := range s.generateTests(fmt.Sprintf("Test%c%sOperations", unicode.ToUpper(first), s.object.Name()[size:])) {
+		if configurationName(typeName, i) == name {
 			return test, test.Problem
 		}
 	}

@@ -24,8 +24,8 @@ type variable struct {
 	object types.Object
 	value  ast.Expr // the first value that the variable gets; nil for the zero value
 	// index is the variable's position among the results of value, and of is the number of these results.
-	index, of int
-	following []ast.Stmt // the statements after the declaration, in the same block
+	index, resultCount int
+	following          []ast.Stmt // the statements after the declaration, in the same block
 }
 
 // testCall is a call of a method or a function in a test.
@@ -105,9 +105,9 @@ func (u *usage) assign(object types.Object, index, targets int, values []ast.Exp
 	}
 	v.following = following
 	if len(values) == targets {
-		v.value, v.of = values[index], 1
+		v.value, v.resultCount = values[index], 1
 	} else if len(values) == 1 {
-		v.value, v.index, v.of = values[0], index, targets
+		v.value, v.index, v.resultCount = values[0], index, targets
 	}
 }
 
@@ -155,7 +155,7 @@ func (u *usage) exampleOf(p *Package, e ast.Expr, depth int) ast.Expr {
 	switch e := e.(type) {
 	case *ast.Ident:
 		object := p.info.Uses[e]
-		if v := u.byObject[object]; v != nil && v.of == 1 {
+		if v := u.byObject[object]; v != nil && v.resultCount == 1 {
 			return u.exampleOf(p, v.value, depth-1)
 		}
 		if table, ok := u.exampleOf(p, u.ranged[object], depth-1).(*ast.CompositeLit); ok && len(table.Elts) > 0 {
@@ -216,7 +216,7 @@ func (p *Package) rootOf(e ast.Expr) types.Object {
 func (u *usage) callsOn(p *Package, name *types.TypeName) []testCall {
 	return slices.DeleteFunc(slices.Clone(u.calls), func(c testCall) bool {
 		return !isInstanceOf(c.on, name) && !p.isOnlyImplementation(name, c.on) &&
-			(c.receiver == nil || c.receiver.value == nil || !p.yields(c.receiver.value, name, maxCallDepth))
+			(c.receiver == nil || c.receiver.value == nil || !p.mayYieldType(c.receiver.value, name, maxCallDepth))
 	})
 }
 

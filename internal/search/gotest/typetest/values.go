@@ -57,7 +57,7 @@ func (o operation) exclusion() string {
 		return "its caller locks"
 	case o.role == fatal:
 		return "it may end the process"
-	case o.role == configuring && restricts(o.doc):
+	case o.role == configuring && restrictsUse(o.doc):
 		return "its comment restricts it"
 	case o.role == configuring:
 		return "setup"
@@ -90,10 +90,10 @@ func parametersOf(o operation) (all []types.Type) {
 	}
 	if last := len(all) - 1; o.signature.Variadic() {
 		all[last] = all[last].(*types.Slice).Elem()
-		if u, ok := all[last].Underlying().(*types.Interface); ok && u.Empty() && last == 0 && o.derives() {
+		if u, ok := all[last].Underlying().(*types.Interface); ok && u.Empty() && last == 0 && o.returnsOwnType() {
 			return append(all, all[last]) // a key and a value
 		}
-		if !every(o.tested, func(c testCall) bool { return len(c.Args) > last && !c.Ellipsis.IsValid() }) &&
+		if !every(o.inTests, func(c testCall) bool { return len(c.Args) > last && !c.Ellipsis.IsValid() }) &&
 			!isData(all[last]) {
 			return all[:last]
 		}
@@ -116,7 +116,7 @@ func isReturned(t types.Type, all []operation) bool {
 
 // argumentsOf returns the expressions that the package's tests pass for a parameter, except nil.
 func (v *values) argumentsOf(o operation, index int) (arguments []ast.Expr) {
-	for _, c := range o.tested {
+	for _, c := range o.inTests {
 		if v.learns && index < len(c.Args) && !c.Ellipsis.IsValid() && !v.info.Types[c.Args[index]].IsNil() &&
 			types.AssignableTo(v.typeOf(c.Args[index]), parametersOf(o)[index]) {
 			arguments = append(arguments, c.Args[index])
@@ -172,7 +172,7 @@ func (v *values) provide(t types.Type, all []operation) bool {
 	}
 	bodies := v.bodies(arguments)
 	if len(bodies) == 0 {
-		guess := v.argument(t)
+		guess := v.guessArgument(t)
 		if guess == "nil" && !v.isDraft { // a draft is a test that the user completes by hand
 			return isReturned(t, all)
 		}
@@ -199,13 +199,13 @@ func (v *values) callbacks(t types.Type) (bodies []string) {
 		"", sleep + "10 * " + v.qualified("time", "Millisecond)"), "last = " + result,
 		sleep + v.qualified("time", "Second)"),
 	} {
-		bodies = append(bodies, "{ return "+v.literal(s, s.Results().Len()-1, "last", statement)+" }")
+		bodies = append(bodies, "{ return "+v.funcLiteral(s, s.Results().Len()-1, "last", statement)+" }")
 	}
 	return bodies
 }
 
 func (v *values) addArg(t types.Type, bodies []string) {
-	v.made, v.settings = append(v.made, t), append(v.settings, v.ops("Arg", chooser(v.name(t), bodies)))
+	v.made, v.settings = append(v.made, t), append(v.settings, v.opsCall("Arg", chooser(v.name(t), bodies)))
 }
 
 // isUnconfigured reports false for a string constant that also occurs in the constructor, such as the name of a table
@@ -222,7 +222,7 @@ func (v *values) isResultOfSubject(e ast.Expr) bool {
 		e = from.value
 	}
 	return slices.ContainsFunc(v.methods, func(m method) bool {
-		return slices.ContainsFunc(m.tested, func(c testCall) bool { return c.CallExpr == e })
+		return slices.ContainsFunc(m.inTests, func(c testCall) bool { return c.CallExpr == e })
 	})
 }
 
@@ -325,7 +325,7 @@ func (v *values) expression(o operation) string {
 	for result := range o.signature.Results().Variables() {
 		results = append(results, v.name(result.Type()))
 	}
-	switch consuming := v.consuming(o, call); {
+	switch consuming := v.callAndUseResult(o, call); {
 	case o.role == serving:
 		results = nil
 		call = "go " + call + "; " + v.qualified("time", "Sleep(20 * ") + v.qualified("time", "Millisecond)")
@@ -340,7 +340,7 @@ func (v *values) expression(o operation) string {
 	case o.signature.Results().Len() > 0:
 		call = "return " + call
 	}
-	return v.ops("Named", strconv.Quote(o.Name()),
+	return v.opsCall("Named", strconv.Quote(o.Name()),
 		fmt.Sprintf("func(%s) (%s) { %s }", strings.Join(parameters, ", "), strings.Join(results, ", "), call))
 }
 
@@ -350,5 +350,5 @@ func (v *values) named(o operation, expression string) string {
 	if v.isDraft || namedOf(o.receiver).TypeArgs().Len() == 0 {
 		return expression
 	}
-	return v.ops("Named", strconv.Quote(o.Name()), expression)
+	return v.opsCall("Named", strconv.Quote(o.Name()), expression)
 }

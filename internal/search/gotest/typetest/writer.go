@@ -21,18 +21,18 @@ import (
 // writer generates the source of one test that calls ops.Check for the subject, the type under test.
 type writer struct {
 	*subject
-	imports map[string]string // the name for each import path; the test need not use all imports
-	inside  bool              // the test is in the package of the type
-	isOther bool              // the test has the operations that the type's first test leaves out; see omits
-	// The first type that probably needs a value, but for which writer.argument has returned "nil".
-	missing string
-	stubs   map[string]*stub // the types that the test may declare to implement interfaces, by interface
-	nesting int              // the depth of nested constructor calls in the current argument; see maxNesting
+	imports      map[string]string // the name for each import path; the test need not use all imports
+	inPackage    bool              // the test is in the package of the type
+	isComplement bool              // the test has the operations that the type's first test leaves out; see omits
+	// The first type that probably needs a value, but for which writer.guessArgument has returned "nil".
+	missingType string
+	stubs       map[string]*stub // the types that the test may declare to implement interfaces, by interface
+	nesting     int              // the depth of nested constructor calls in the current argument; see maxNesting
 }
 
 func (s *subject) newWriter(inside bool) *writer {
 	return &writer{
-		subject: s, inside: inside, imports: map[string]string{"testing": "testing"}, stubs: map[string]*stub{},
+		subject: s, inPackage: inside, imports: map[string]string{"testing": "testing"}, stubs: map[string]*stub{},
 	}
 }
 
@@ -40,7 +40,7 @@ func (s *subject) newWriter(inside bool) *writer {
 func (w *writer) importName(importPath, name string) string {
 	for w.imports[importPath] == "" {
 		if !slices.Contains(slices.Collect(maps.Values(w.imports)), name) &&
-			(!w.inside || w.types.Scope().Lookup(name) == nil) {
+			(!w.inPackage || w.types.Scope().Lookup(name) == nil) {
 			w.imports[importPath] = name
 		}
 		name += "pkg"
@@ -49,7 +49,7 @@ func (w *writer) importName(importPath, name string) string {
 }
 
 func (w *writer) qualifier(p *types.Package) string {
-	if w.inside && p == w.types || p.Path() == w.Path+"_test" {
+	if w.inPackage && p == w.types || p.Path() == w.Path+"_test" {
 		return ""
 	}
 	return w.importName(p.Path(), p.Name())
@@ -66,8 +66,8 @@ func (w *writer) qualified(importPath, name string) string {
 	return w.importName(importPath, path.Base(importPath)) + "." + name
 }
 
-// ops returns a call of a function of package sim/ops.
-func (w *writer) ops(function string, arguments ...string) string {
+// opsCall returns a call of a function of package sim/ops.
+func (w *writer) opsCall(function string, arguments ...string) string {
 	return w.qualified(opsPath, function) + "(" + strings.Join(arguments, ", ") + ")"
 }
 
@@ -87,7 +87,7 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 		for _, left := range test.LeftOut {
 			lines += "// left out: " + left + "\n"
 		}
-		call := w.ops("Check", "t", fmt.Sprintf("func() %s %s,\n%s", w.name(c.result), c.body, lines))
+		call := w.opsCall("Check", "t", fmt.Sprintf("func() %s %s,\n%s", w.name(c.result), c.body, lines))
 		// Check it under a blank name, because the user may already have a test with the real name.
 		source, err := w.file("_", call)
 		if err == nil {
@@ -111,7 +111,7 @@ func (t Test) remarks() (lines string) {
 		lines = unpromisedRemark
 	}
 	for _, key := range slices.Sorted(maps.Keys(t.methods)) {
-		if m := t.methods[key]; m.doubt != "" && !strings.Contains(lines, m.remark()) {
+		if m := t.methods[key]; m.misuseReason != "" && !strings.Contains(lines, m.remark()) {
 			lines += m.remark()
 		}
 	}
@@ -144,7 +144,7 @@ func (w *writer) file(name, call string) ([]byte, error) {
 		groups[isStandard(importPath)] += fmt.Sprintf("%s %q\n", as, importPath)
 	}
 	pkg := w.types.Name()
-	if !w.inside {
+	if !w.inPackage {
 		pkg += "_test"
 	}
 	return format.Source(fmt.Appendf(nil, "package %s\n\nimport (\n%s\n%s)\n\n%s",
@@ -190,7 +190,7 @@ func (w *writer) withHandles(operations []operation) []operation {
 			seen = append(seen, t.Obj())
 			for _, handle := range w.operationsOf(result.Type(), w.methodsOf(t)) {
 				if handle.isConcurrent() && (handle.does(synchronizes) || !isSynchronized) {
-					handle.role, handle.isOfHandle, handle.launches = anyTime, true, false
+					handle.role, handle.isOfHandle, handle.startsLoop = anyTimeRole, true, false
 					operations = append(operations, handle)
 				}
 			}
@@ -203,7 +203,7 @@ func (w *writer) withHandles(operations []operation) []operation {
 func (w *writer) handleOf(o operation, result types.Type) *types.Named {
 	t := namedOf(result)
 	switch {
-	case t == nil, !t.Obj().Exported() && !w.inside, plaintest.HasArgument(result),
+	case t == nil, !t.Obj().Exported() && !w.inPackage, plaintest.HasArgument(result),
 		types.AssignableTo(o.receiver, result):
 		return nil
 	case t.Obj().Pkg() == w.types:
@@ -232,7 +232,7 @@ func (o operation) showsClock() bool {
 // rules maps the role of a method, which says when it may be called, to the functions of package sim/ops that wrap it;
 // "" means no wrapper. The test passes the method to Check once for each element of the list.
 var rules = map[role][]string{
-	anyTime: {""}, starting: {"First"}, restarting: {"Once", "First"}, serving: {"First"},
+	anyTimeRole: {""}, starting: {"First"}, restarting: {"Once", "First"}, serving: {"First"},
 	closing: {"Last"}, closingSafe: {"Last", "Last"}, joining: {"End"},
 	mayStart: {"", "First"}, mayClose: {"", "Last"},
 }
@@ -267,10 +267,10 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 			}
 			text, key := values.expression(o), program.Key(o.Name())
 			if onlyLocks && o.does(locks) {
-				text = w.ops("Returns", text)
+				text = w.opsCall("Returns", text)
 			}
 			if rule != "" {
-				text = w.ops(rule, text)
+				text = w.opsCall(rule, text)
 			}
 			for n := 2; test.methods[key].Func != nil; n++ {
 				key = fmt.Sprintf("%s_%d", program.Key(o.Name()), n)
@@ -286,20 +286,20 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 		}
 		// Results are not comparable if a method synchronizes with several parts in turn (sweeps), depends on the
 		// scheduler by design (varies), or returns a channel that the test drains.
-		test.ComparesResults = test.ComparesResults && !o.does(sweeps|varies) && !isActive(o) &&
+		test.ComparesResults = test.ComparesResults && !o.does(sweeps|resultVaries) && !isActive(o) &&
 			!o.showsClock() && !o.isDrained()
 	}
 	if test.MayPoll || w.does(measures) { // measures: a method reads the clock, or compares times
-		lines = append(lines, w.ops("First", w.qualified("time", "Sleep")))
+		lines = append(lines, w.opsCall("First", w.qualified("time", "Sleep")))
 	}
 	lines = append(lines, values.settings...)
 	pairs := w.pairsOf(own)
 	test.Weight = weightOf(*test, pairs)
 	if len(test.methods) >= minAimed {
-		lines = append(lines, w.aims(pairs)...)
+		lines = append(lines, w.pairSettings(pairs)...)
 	}
 	if !test.ComparesResults {
-		lines = append(lines, w.ops("AnyResult"))
+		lines = append(lines, w.opsCall("AnyResult"))
 	}
 	return strings.Join(lines, ",\n") + ",\n"
 }

@@ -103,7 +103,7 @@ func (j judge) ownFrame(stack []records.Frame) int {
 	if at := slices.IndexFunc(stack, func(f records.Frame) bool { return gotest.IsTestFile(f.File) }); at >= 0 {
 		return at
 	}
-	return slices.IndexFunc(stack, func(f records.Frame) bool { return !j.pkg.Standard(f.File) })
+	return slices.IndexFunc(stack, func(f records.Frame) bool { return !j.pkg.IsStandardFile(f.File) })
 }
 
 func (j judge) position(f records.Frame) string {
@@ -113,5 +113,5 @@ func (j judge) position(f records.Frame) string {
 // printed returns the output of the process for a message, without the stacks of the goroutines that are left.
 func (j judge) printed() string {
 	const leftBehind = "windtunnel: goroutines that the test has left behind:\n"
-	return gotest.WithoutColors(strings.Replace(string(j.run.Output), leftBehind+j.left(), "", 1))
+	return gotest.WithoutColors(strings.Replace(string(j.run.Output), leftBehind+j.leakedStacks(), "", 1))
 }

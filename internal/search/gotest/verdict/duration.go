@@ -39,7 +39,7 @@ func OwnDuration(r overlay.Result) time.Duration {
 func (j judge) timeout(limit time.Duration) *explore.Failure {
 	f := &explore.Failure{Message: fmt.Sprintf("the test waits for %v of virtual time, but go test ends it after %v",
 		Duration(j.run).Round(time.Second), limit)}
-	TimesOut.name(f, "")
+	TimesOut.setKindAndKey(f, "")
 	if ended, ok := j.log.First(records.Ended); ok {
 		f.Key += " in " + ended.Name
 	}

@@ -31,10 +31,10 @@ func (j judge) end() *explore.Failure {
 		}
 		return f
 	case j.run.Exhausted: // the test has used up its steps
-		return j.stacks(OutOfSteps, "the test does not end; its goroutines:", j.log.Dump)
+		return j.failureFromDump(OutOfSteps, "the test does not end; its goroutines:", j.log.Dump)
 	// Show the goroutines: the output of a cluster's test ends only with a dump of CPU registers.
 	case j.run.TimedOut && j.run.Stuck != "":
-		message := j.stacks(OutOfSteps, j.run.Stuck, j.log.Dump).Message
+		message := j.failureFromDump(OutOfSteps, j.run.Stuck, j.log.Dump).Message
 		return &explore.Failure{Key: noEnd, Message: message, Blocked: true}
 	case j.run.TimedOut:
 		printed := string(program.WithoutReports([]byte(j.printed())))
@@ -43,9 +43,9 @@ func (j judge) end() *explore.Failure {
 	case len(j.log.Race) > 0:
 		return j.race()
 	case j.log.Deadlocked:
-		return j.stacks(Deadlock, strings.TrimSpace(j.run.Stuck+"\nno goroutine can continue:"), j.log.Dump)
+		return j.failureFromDump(Deadlock, strings.TrimSpace(j.run.Stuck+"\nno goroutine can continue:"), j.log.Dump)
 	case j.log.Quit(): // The host of the cluster has stopped the test's process.
-		return j.stacks(WaitsOutside, "the test waits for something outside of the cluster:", j.log.Dump)
+		return j.failureFromDump(WaitsOutside, "the test waits for something outside of the cluster:", j.log.Dump)
 	case j.log.Dump != "":
 		return j.crash(j.log.Dump)
 	}
@@ -55,7 +55,7 @@ func (j judge) end() *explore.Failure {
 // race describes the first data race that Rules.SkipsRace does not skip, or the very first race if it skips all.
 func (j judge) race() *explore.Failure {
 	report, frames := j.raceReport()
-	if j.released { // name the race as some released versions did, to recognize their failure files
+	if j.legacyKeys { // name the race as some released versions did, to recognize their failure files
 		return j.raceAt(j.log.Race, report)
 	}
 	first := j.raceAt(slices.DeleteFunc(slices.Clone(frames), isWrapper), report)
@@ -73,7 +73,7 @@ func (j judge) race() *explore.Failure {
 
 // raceAt describes the data race with which report begins. frames is the stack of its access.
 func (j judge) raceAt(frames []records.Frame, report string) *explore.Failure {
-	f := j.locate(DataRace, frames)
+	f := j.failureAt(DataRace, frames)
 	f.Message = "data race" + clipStacks(program.WithoutInternals(report)) + j.laterRaces(report)
 	return f
 }
@@ -112,7 +112,7 @@ func (j judge) wrapperKeys() []string {
 	if innermost, _ := j.programFrame(frames); !isWrapper(innermost) {
 		return nil
 	}
-	return []string{j.locate(DataRace, frames).Key}
+	return []string{j.failureAt(DataRace, frames).Key}
 }
 
 // accesses returns the stacks of the two accesses of the first data race, or nil.
@@ -176,14 +176,14 @@ func (j judge) crash(dump string) *explore.Failure {
 	if strings.HasPrefix(cause, "panic: ") {
 		symptom = Panics
 	}
-	f := j.locate(symptom, framesOf(stack, stackFrame))
+	f := j.failureAt(symptom, framesOf(stack, stackFrame))
 	f.Message, _, _ = strings.Cut(cause, "\n")
 	f.Stack = gotest.Clip("goroutine "+stack, 30)
 	return f
 }
 
-// exit describes a process that has ended without a failed check and without a crash, but has not passed.
-func (j judge) exit() *explore.Failure {
+// exitFailure describes a process that has ended without a failed check and without a crash, but has not passed.
+func (j judge) exitFailure() *explore.Failure {
 	printed := gotest.LastLines(j.printed(), 10)
 	exit, ok := j.log.First(records.Exit)
 	switch {
@@ -193,7 +193,7 @@ func (j judge) exit() *explore.Failure {
 		f.Message = "goroutines are left" + gotest.Clip(report, 20)
 		return f
 	case ok:
-		f := j.locate(Exits, exit.Stack)
+		f := j.failureAt(Exits, exit.Stack)
 		f.Message = strings.TrimSpace(callsExit + printed)
 		return f
 	case j.run.Passed:
@@ -208,20 +208,20 @@ func (j judge) exitsByGoleak() bool {
 	return calls(exit.Stack, goleak) && j.log.Has(records.Ended) && !j.log.Crashed()
 }
 
-// locate returns a failure that is named after the innermost frame of the program.
-func (j judge) locate(s Symptom, stack []records.Frame) *explore.Failure {
+// failureAt returns a failure that is named after the innermost frame of the program.
+func (j judge) failureAt(s Symptom, stack []records.Frame) *explore.Failure {
 	f, position := &explore.Failure{}, ""
 	if frame, ok := j.programFrame(stack); ok {
 		f.Function, position = gotest.ShortFunction(frame.Function), j.position(frame)
 	}
-	s.name(f, position)
+	s.setKindAndKey(f, position)
 	return f
 }
 
 // programFrame returns the innermost frame that is neither of the standard library nor of package sim/ops.
 func (j judge) programFrame(stack []records.Frame) (_ records.Frame, ok bool) {
 	for _, frame := range stack {
-		if !j.pkg.Standard(frame.File) && !program.Internal(frame.Function, frame.File) {
+		if !j.pkg.IsStandardFile(frame.File) && !program.Internal(frame.Function, frame.File) {
 			return frame, true
 		}
 	}

@@ -122,7 +122,7 @@ func (g goroutine) isTest() bool { return strings.Contains(g.stack, "testing.tRu
 // inModule reports whether a frame is code of the module under test.
 func (j judge) inModule(f records.Frame) bool {
 	rest, below := strings.CutPrefix(filepath.ToSlash(f.File), filepath.ToSlash(j.pkg.Module)+"/")
-	return below && !j.released && !strings.HasPrefix(rest, "vendor/") && !j.pkg.Standard(f.File) &&
+	return below && !j.legacyKeys && !strings.HasPrefix(rest, "vendor/") && !j.pkg.IsStandardFile(f.File) &&
 		!InFramework(f.Function, f.File)
 }
 
@@ -130,17 +130,17 @@ func (j judge) inModule(f records.Frame) bool {
 // Identity.
 const maxWaiting = 100
 
-// stacks describes a failure by the places at which the goroutines of a dump are. The failure is named after the place
-// of the test's own goroutine, if the dump has that goroutine.
-func (j judge) stacks(s Symptom, message, dump string) *explore.Failure {
+// failureFromDump describes a failure by the places at which the goroutines of a dump are. The failure is named after
+// the place of the test's own goroutine, if the dump has that goroutine.
+func (j judge) failureFromDump(s Symptom, message, dump string) *explore.Failure {
 	f := &explore.Failure{}
-	s.name(f, "")
+	s.setKindAndKey(f, "")
 	var places []string
 	times := map[string]int{}
 	for _, g := range j.goroutines(dump) {
 		if f.Stack == "" || g.isTest() {
 			f.Function, f.Stack = g.function, g.stack
-			s.name(f, g.position)
+			s.setKindAndKey(f, g.position)
 		}
 		place := fmt.Sprintf("%s is at %s (%s)", g.function, g.position, g.state)
 		// The goroutine has panicked, and is stuck in a deferred call.
@@ -169,8 +169,8 @@ func (j judge) stacks(s Symptom, message, dump string) *explore.Failure {
 	return f
 }
 
-// left returns the stacks of the goroutines that the test has left behind.
-func (j judge) left() string {
+// leakedStacks returns the stacks of the goroutines that the test has left behind.
+func (j judge) leakedStacks() string {
 	entry, _ := j.log.First(records.Left)
 	return entry.Text
 }
@@ -181,17 +181,17 @@ func (j judge) leak() *explore.Failure {
 	if j.run.Left > 1 {
 		goroutines = fmt.Sprintf("%d goroutines are", j.run.Left)
 	}
-	return j.stacks(Leak, "the test passes, but "+goroutines+" still there 10s later:", j.left())
+	return j.failureFromDump(Leak, "the test passes, but "+goroutines+" still there 10s later:", j.leakedStacks())
 }
 
 // leftGoroutines returns the failure of a test in which goleak has found goroutines. The caller adds the message.
 func (j judge) leftGoroutines() *explore.Failure {
-	return j.locate(Leak, framesOf(j.left(), stackFrame))
+	return j.failureAt(Leak, framesOf(j.leakedStacks(), stackFrame))
 }
 
 // leftAt returns where the goroutines are that the test has left behind, each place once.
 func (j judge) leftAt() (places []string) {
-	for _, g := range j.goroutines(j.left()) {
+	for _, g := range j.goroutines(j.leakedStacks()) {
 		if place := g.function + " at " + g.position; !slices.Contains(places, place) {
 			places = append(places, place)
 		}

@@ -46,5 +46,5 @@ func TestWaitersHaveTheirCallersInTheModule(t *testing.T) {
 	require.Len(t, waiters, 2)
 	require.Equal(t, []Call{{"m.hook", "a.go:9"}, {"m.end", "a.go:12"}}, waiters[0].Callers)
 	require.Equal(t, []Call{{"m.loop", "a.go:30"}}, waiters[1].Callers)
-	require.NotContains(t, j.stacks(Deadlock, "", dump).Message, "hook", "the message identifies the failure")
+	require.NotContains(t, j.failureFromDump(Deadlock, "", dump).Message, "hook", "the message identifies the failure")
 }

@@ -26,7 +26,7 @@ type Identity struct {
 
 // IdentityOf returns the identity of a failure of a package's tests. It reads only what a failure file keeps.
 func IdentityOf(p gotest.Package, f *explore.Failure) Identity {
-	if hasOwnName(f) {
+	if listsOperations(f) {
 		return Identity{Key: f.Key, Form: programForm(p, f)}
 	}
 	text := decidingText(f)
@@ -44,12 +44,12 @@ func Same(p gotest.Package, a, b *explore.Failure) bool {
 	return a.Key == b.Key && IdentityOf(p, a) == IdentityOf(p, b)
 }
 
-// Unplaced returns the identity of a failure without the source positions, which an edit can change. Its key has no
+// WithoutLine returns the identity of a failure without the source positions, which an edit can change. Its key has no
 // positions, and its Waits has the functions in which goroutines wait instead of their lines.
-func Unplaced(p gotest.Package, f *explore.Failure) Identity {
+func WithoutLine(p gotest.Package, f *explore.Failure) Identity {
 	id := IdentityOf(p, f)
 	if !f.Invariant {
-		id.Key = position.ReplaceAllString(id.Key, "")
+		id.Key = positionPattern.ReplaceAllString(id.Key, "")
 	}
 	if id.Waits != "" {
 		id.Waits = strings.Join(waitsOf(f, waitFunction), " ")
@@ -58,7 +58,9 @@ func Unplaced(p gotest.Package, f *explore.Failure) Identity {
 }
 
 // Positions returns the lines that the identity names, each as FILE:LINE.
-func (id Identity) Positions() []string { return position.FindAllString(id.Key+" "+id.Waits, -1) }
+func (id Identity) Positions() []string {
+	return positionPattern.FindAllString(id.Key+" "+id.Waits, -1)
+}
 
 // WithoutPhrases returns the identity with only the beginning of its message.
 func (id Identity) WithoutPhrases() Identity {
@@ -83,17 +85,17 @@ const (
 )
 
 var (
-	position     = regexp.MustCompile(`\S+\.go:\d+`)
-	storeKey     = regexp.MustCompile(`\.go:\d+: `)
-	waitPosition = regexp.MustCompile(` is at (\S.*?:\d+) \(`)
-	waitFunction = regexp.MustCompile(`(\S+?)(?:\.func[\d.]+)? is at \S.*?:\d+ \(`)
-	longNumber   = regexp.MustCompile(`(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{8,}|\d{5,}`)
+	positionPattern = regexp.MustCompile(`\S+\.go:\d+`)
+	storeKey        = regexp.MustCompile(`\.go:\d+: `)
+	waitPosition    = regexp.MustCompile(` is at (\S.*?:\d+) \(`)
+	waitFunction    = regexp.MustCompile(`(\S+?)(?:\.func[\d.]+)? is at \S.*?:\d+ \(`)
+	longNumber      = regexp.MustCompile(`(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{8,}|\d{5,}`)
 )
 
-// hasOwnName reports whether a failure comes from an invariant, from cluster.Store or from ops.Check. The messages of
-// these failures list generated operations, which differ from run to run.
-func hasOwnName(f *explore.Failure) bool {
-	return f.Invariant || storeKey.MatchString(f.Key) || repeatLine.MatchString(f.Message)
+// listsOperations reports whether a failure comes from an invariant, from cluster.Store or from ops.Check. The messages
+// of these failures list generated operations, which differ from run to run.
+func listsOperations(f *explore.Failure) bool {
+	return f.Invariant || storeKey.MatchString(f.Key) || repeatHintPattern.MatchString(f.Message)
 }
 
 // ownMessage returns the message of a failure without the added text about a second failure of its run, or about the

@@ -34,8 +34,8 @@ func TestOnlyCrashesOfTheSimulatorAreInternal(t *testing.T) {
 		// failing returns the result of a process that has exited with a nonzero code.
 		own, onNode := failing(), failing()
 		own.Records.Dump, onNode.Records.Node = dump, &records.Node{Name: "a", Log: records.Log{Dump: dump}}
-		internal := Of(queue, own, Rules{}).Internal
-		require.Equal(t, internal, Of(queue, onNode, Rules{}).Internal, dump)
+		internal := Of(queuePackage, own, Rules{}).Internal
+		require.Equal(t, internal, Of(queuePackage, onNode, Rules{}).Internal, dump)
 		if want == "" {
 			require.Nil(t, internal, dump)
 			continue

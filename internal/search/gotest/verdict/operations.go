@@ -13,9 +13,9 @@ import (
 // These patterns extract from a message of ops.Check the failing program, the text of a panic, and the function that
 // has started a leaked goroutine.
 var (
-	repeatLine = regexp.MustCompile(`repeat it: go test -run (?:'.*/(.*)')?`)
-	panicText  = regexp.MustCompile(`\) panics: ([^;\n]*)`)
-	leftName   = regexp.MustCompile(`(?m)^the goroutine that (\S+?)(?:\.func[\d.]+)? has started at `)
+	repeatHintPattern  = regexp.MustCompile(`repeat it: go test -run (?:'.*/(.*)')?`)
+	panicText          = regexp.MustCompile(`\) panics: ([^;\n]*)`)
+	leakStarterPattern = regexp.MustCompile(`(?m)^the goroutine that (\S+?)(?:\.func[\d.]+)? has started at `)
 )
 
 // programForm returns Identity.Form for a failure that ops.Check has found in a program, which is a generated set of
@@ -29,7 +29,7 @@ func programForm(p gotest.Package, f *explore.Failure) string {
 			parts = append(parts, p.Vocabulary.Form(text)) // the text without its variable parts
 		}
 	case CallsLeak:
-		parts = matches(leftName, f.Message)
+		parts = matches(leakStarterPattern, f.Message)
 	default:
 	}
 	slices.Sort(parts)
@@ -46,8 +46,8 @@ type Operations []string
 
 // OperationsOf returns the operations of a failure. They are empty unless ops.Check has found it.
 func OperationsOf(f *explore.Failure) (names Operations) {
-	line := repeatLine.FindStringSubmatch(f.Message)
-	if line == nil || f.Invariant || position.MatchString(f.Key) {
+	line := repeatHintPattern.FindStringSubmatch(f.Message)
+	if line == nil || f.Invariant || positionPattern.MatchString(f.Key) {
 		return nil
 	}
 	p, _ := program.Parse(line[1])                    // A text that does not parse has no calls.

@@ -38,9 +38,9 @@ func dumpIn(text string) (dump string, ok bool) {
 	return text[all[len(all)-1][0]:], true
 }
 
-// LeftMarker precedes the stacks of leftover goroutines in the output of a plain run. A test that windtunnel adds to
-// the package prints them after all other tests have ended.
-const LeftMarker = "windtunnel: goroutines after the test:\n"
+// LeftoverMarker precedes the stacks of leftover goroutines in the output of a plain run. A test that windtunnel adds
+// to the package prints them after all other tests have ended.
+const LeftoverMarker = "windtunnel: goroutines after the test:\n"
 
 // Shows reports whether the run has the same failure as cause, which a simulated run has found. It compares as much of
 // the Identity as the output shows. simulated is the output of that simulated run, or nil.
@@ -52,10 +52,10 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []by
 	want := IdentityOf(p, cause).WithoutPhrases()
 	isSame := func(f *explore.Failure) bool {
 		return f.Key == want.Key &&
-			(decidingText(cause) == "" || hasOwnName(cause) || IdentityOf(p, f).WithoutPhrases().Agrees(want))
+			(decidingText(cause) == "" || listsOperations(cause) || IdentityOf(p, f).WithoutPhrases().Agrees(want))
 	}
 	if r.Passed {
-		_, left, _ := strings.Cut(output, LeftMarker)
+		_, left, _ := strings.Cut(output, LeftoverMarker)
 		return SymptomOf(cause) == Leak && j.waitsAt(left, want.Positions())
 	}
 	if found, ok := program.FirstFinding([]byte(output)); ok && isSame(j.findingFailure(found)) {
@@ -69,7 +69,7 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []by
 	case s == DataRace:
 		// Either access may come first, and other races may precede this one.
 		return slices.ContainsFunc(raceAccess.FindAllString(output, -1), func(stack string) bool {
-			return isSame(j.locate(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper)))
+			return isSame(j.failureAt(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper)))
 		})
 	case s == Leak:
 		_, left, ok := strings.Cut(output, "found unexpected goroutines") // goleak's message

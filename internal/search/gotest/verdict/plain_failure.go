@@ -36,7 +36,7 @@ func (r PlainRun) Failure(p gotest.Package) *explore.Failure {
 		return j.printedRace(report)
 	}
 	if _, report, ok := strings.Cut(output, "found unexpected goroutines"); ok { // goleak
-		f := j.locate(Leak, framesOf(strings.ReplaceAll(report, "\n        ", "\n"), stackFrame))
+		f := j.failureAt(Leak, framesOf(strings.ReplaceAll(report, "\n        ", "\n"), stackFrame))
 		f.Message = "goroutines are left" + gotest.Clip(report, 20)
 		return f
 	}
@@ -50,7 +50,7 @@ func (r PlainRun) Failure(p gotest.Package) *explore.Failure {
 	case failedTest.MatchString(output):
 		return &explore.Failure{Key: unknownKey, Message: gotest.LastLines(output, 10)}
 	}
-	f := j.locate(Exits, nil)
+	f := j.failureAt(Exits, nil)
 	f.Message = "the process exits\n" + gotest.LastLines(output, 10)
 	return f
 }
@@ -63,9 +63,9 @@ func (j judge) printedEnd(output string) *explore.Failure {
 	case !ok, strings.HasSuffix(output, "\nFAIL\n"):
 		return nil
 	case strings.HasPrefix(cause, "panic: test timed out"):
-		return j.stacks(OutOfSteps, strings.TrimPrefix(cause, "panic: ")+"; its goroutines:", dump)
+		return j.failureFromDump(OutOfSteps, strings.TrimPrefix(cause, "panic: ")+"; its goroutines:", dump)
 	case strings.HasPrefix(cause, "panic: deadlock: "): // synctest.Test reports a deadlock in this way.
-		return j.stacks(Deadlock, "no goroutine can continue:", dump)
+		return j.failureFromDump(Deadlock, "no goroutine can continue:", dump)
 	}
 	f := j.crash(dump)
 	if hasSubtest(f) {
@@ -95,7 +95,7 @@ func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) 
 		parts := printedMessage.FindStringSubmatch(output[at[0]:at[1]])
 		line, _ := strconv.Atoi(parts[2]) // The pattern matches only digits.
 		place := j.pkg.Place(source, "", overlay.Frame{File: filepath.FromSlash(parts[1]), Line: line})
-		if logCall.MatchString(place.Text) || j.pkg.Standard(parts[1]) {
+		if logCall.MatchString(place.Text) || j.pkg.IsStandardFile(parts[1]) {
 			continue
 		}
 		f, before = &explore.Failure{Key: place.String(), Message: unindent(parts[3])}, output[:at[0]]
@@ -112,9 +112,9 @@ func (j judge) printedCheck(output string) (f *explore.Failure, isCertain bool) 
 	return f, isCertain
 }
 
-// IsPlain is like Is: it reports whether f is the stored failure. But f is from PlainRun.Failure, and output is the
-// output of that run. The parts of the identity that plain go test does not print are assumed to agree.
-func (s Stored) IsPlain(f *explore.Failure, output string) bool {
+// IsInPlainRun is like Is: it reports whether f is the stored failure. But f is from PlainRun.Failure, and output is
+// the output of that run. The parts of the identity that plain go test does not print are assumed to agree.
+func (s Stored) IsInPlainRun(f *explore.Failure, output string) bool {
 	now := *f
 	switch stored, symptom := SymptomOf(s.Failure), SymptomOf(f); {
 	case stored == Deadlock && symptom == OutOfSteps:
@@ -131,7 +131,7 @@ func (s Stored) IsPlain(f *explore.Failure, output string) bool {
 	case stored == Exits && symptom == Exits: // An exit prints no line.
 		now.Key = s.Key
 	}
-	if SymptomOf(f) == "" && strings.HasPrefix(s.Key, now.Key) && position.FindString(s.Key) == f.Key {
+	if SymptomOf(f) == "" && strings.HasPrefix(s.Key, now.Key) && positionPattern.FindString(s.Key) == f.Key {
 		now.Key = s.Key // The output of a check lacks its callers, which the stored key may have.
 	}
 	return s.Is(&now)

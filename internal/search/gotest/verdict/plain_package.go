@@ -35,7 +35,7 @@ func (f TestFailure) IsCrash() bool { return SymptomOf(f.Failure).crash() }
 // Is reports whether f is the same failure as other, which comes from the same version of the code. It compares only
 // the parts of the identity that plain go test prints.
 func (f TestFailure) Is(p gotest.Package, other *explore.Failure) bool {
-	return Stored{Failure: other, OnlyFirstLines: true, pkg: p}.IsPlain(f.Failure, f.Output)
+	return Stored{Failure: other, OnlyFirstLines: true, pkg: p}.IsInPlainRun(f.Failure, f.Output)
 }
 
 var (

@@ -98,6 +98,6 @@ func TestADataRaceIsTheSameWhicheverAccessComesSecond(t *testing.T) {
 		key := fmt.Sprint("fatal error at a.go:", line)
 		return &explore.Failure{Kind: string(FatalError), Key: key, Message: "fatal error: concurrent map writes"}
 	}
-	require.True(t, stored.IsPlain(crash(2), ""))
-	require.False(t, stored.IsPlain(crash(3), ""))
+	require.True(t, stored.IsInPlainRun(crash(2), ""))
+	require.False(t, stored.IsInPlainRun(crash(3), ""))
 }

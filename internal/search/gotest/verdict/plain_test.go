@@ -20,7 +20,7 @@ func TestAPlainRunConfirmsOnlyTheSameFailure(t *testing.T) {
 	deadlock := &explore.Failure{Kind: string(Deadlock), Key: "deadlock at a.go:4"}
 	// left returns the output for a goroutine that is still blocked at a line after the test.
 	left := func(line string) string {
-		return LeftMarker + "goroutine 7 [chan send]:\nm.f()\n\t/m/a.go:" + line + " +0x1\n"
+		return LeftoverMarker + "goroutine 7 [chan send]:\nm.f()\n\t/m/a.go:" + line + " +0x1\n"
 	}
 	accesses := raceWarning + "\nRead at 0x1 by goroutine 7:\n  m.g()\n      /m/a.go:2 +0x1\n\n" +
 		"Previous write at 0x1 by goroutine 8:\n  m.f()\n      /m/a.go:8 +0x1\n"
@@ -76,6 +76,6 @@ func TestStoredFailureIsRecognizedInAPlainRun(t *testing.T) {
 		{"data race at a.go:9", "", race + strings.ReplaceAll(race, ":8", ":9"), false},
 	} {
 		stored := StoredIn(p, explore.File{Failure: explore.FileFailure{Key: c.key, Message: c.message}}, false)
-		require.Equal(t, c.want, stored.IsPlain(PlainRun{Output: c.output}.Failure(p), c.output), c)
+		require.Equal(t, c.want, stored.IsInPlainRun(PlainRun{Output: c.output}.Failure(p), c.output), c)
 	}
 }

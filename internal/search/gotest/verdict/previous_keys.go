@@ -51,7 +51,7 @@ func StoredIn(p gotest.Package, file explore.File, guessed bool) Stored {
 // Is reports whether a failure of the present code is the stored failure.
 func (s Stored) Is(f *explore.Failure) bool {
 	return f != nil &&
-		(f.Key == s.Key && (s.agrees(IdentityOf, f) || s.mayHaveMovedTo(f)) || IsSwapped(s.pkg, s.Failure, f))
+		(f.Key == s.Key && (s.agrees(IdentityOf, f) || s.mayHaveMovedTo(f)) || IsSwappedRace(s.pkg, s.Failure, f))
 }
 
 // agrees compares the stored failure with another failure, as far as the file has stored the parts of its identity.
@@ -65,7 +65,7 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 	if s.OnlyFirstLines || s.Guessed {
 		stored.Phrases = now.Phrases
 	}
-	if hasOwnName(s.Failure) && stored.Form == "" { // Early versions of ops.Check did not name the leftover goroutines.
+	if listsOperations(s.Failure) && stored.Form == "" { // Early versions of ops.Check did not name the leftover goroutines.
 		stored.Form = now.Form
 	}
 	return stored.Agrees(now) && OperationsOf(f).Include(OperationsOf(s.Failure))
@@ -77,7 +77,7 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 func (s Stored) mayHaveMovedTo(f *explore.Failure) bool {
 	now := IdentityOf(s.pkg, f).Positions()
 	isMissing := func(at string) bool { return !slices.Contains(now, at) }
-	return s.MayHaveMoved() && !slices.ContainsFunc(s.traced, isMissing) && s.agrees(Unplaced, f)
+	return s.MayHaveMoved() && !slices.ContainsFunc(s.traced, isMissing) && s.agrees(WithoutLine, f)
 }
 
 // MayHaveMoved reports whether the stored failure has a line that could not be followed through the edits.

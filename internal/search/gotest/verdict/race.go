@@ -16,7 +16,7 @@ import (
 // raceSides returns the two accesses of the first report in a text, each as a failure whose key names that access.
 func (j judge) raceSides(report string) (sides []*explore.Failure) {
 	for _, stack := range raceAccess.FindAllString(report+"\n", 2) {
-		sides = append(sides, j.locate(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper)))
+		sides = append(sides, j.failureAt(DataRace, slices.DeleteFunc(framesOf(stack, raceFrame), isWrapper)))
 	}
 	return sides
 }
@@ -33,20 +33,20 @@ func (j judge) printedRace(report string) *explore.Failure {
 		}
 		return 0
 	}
-	f := slices.MinFunc(append(j.raceSides(report), j.locate(DataRace, nil)), func(a, b *explore.Failure) int {
+	f := slices.MinFunc(append(j.raceSides(report), j.failureAt(DataRace, nil)), func(a, b *explore.Failure) int {
 		return cmp.Or(rank(a)-rank(b), cmp.Compare(a.Key, b.Key))
 	})
 	f.Message = "data race" + clipStacks(report)
 	return f
 }
 
-// IsSwapped reports whether two failures are one data race with its accesses in opposite orders. first may come from a
-// failure file, whose message has the paths and the lines of another checkout.
+// IsSwappedRace reports whether two failures are one data race with its accesses in opposite orders. first may come
+// from a failure file, whose message has the paths and the lines of another checkout.
 //
 // It is false for the concurrent calls that ops.Check generates: there the opposite order may need other calls, and is
 // often the only sign of a further race.
-func IsSwapped(p gotest.Package, first, second *explore.Failure) bool {
-	if SymptomOf(first) != DataRace || SymptomOf(second) != DataRace || repeatLine.MatchString(second.Message) {
+func IsSwappedRace(p gotest.Package, first, second *explore.Failure) bool {
+	if SymptomOf(first) != DataRace || SymptomOf(second) != DataRace || repeatHintPattern.MatchString(second.Message) {
 		return false
 	}
 	sides, earlier := judge{pkg: p}.raceSides(second.Message), raceAccess.FindAllString(first.Message+"\n", 2)

@@ -42,8 +42,9 @@ func SymptomOf(f *explore.Failure) Symptom { return Symptom(f.Kind) }
 // crash reports whether the process has ended by a panic or a fatal error.
 func (s Symptom) crash() bool { return s == Panics || s == FatalError }
 
-// name sets the kind of f to the symptom, and its key to the symptom followed by the position, which may be empty.
-func (s Symptom) name(f *explore.Failure, position string) {
+// setKindAndKey sets the kind of f to the symptom, and its key to the symptom followed by the position, which may be
+// empty.
+func (s Symptom) setKindAndKey(f *explore.Failure, position string) {
 	f.Kind, f.Key = string(s), string(s)
 	if position != "" {
 		f.Key += " at " + position
@@ -86,7 +87,7 @@ func symptomIn(key string) Symptom {
 // of their test, whereas a line of the product fails in the same way for any caller.
 func hasSubtest(f *explore.Failure) bool {
 	s := SymptomOf(f)
-	return !hasOwnName(f) && (IsWrongResult(f) || s == LostSlot || s == Panics && InTestCode(f))
+	return !listsOperations(f) && (IsWrongResult(f) || s == LostSlot || s == Panics && InTestCode(f))
 }
 
 // IsRace reports whether a failure is one that only the race detector notices.
@@ -104,7 +105,7 @@ func IsWrongResult(f *explore.Failure) bool { return SymptomOf(f) == "" && !f.Bl
 // AsLostSlot converts a failed check to a leak, for a run in which a goroutine has kept a slot of a buffered channel.
 func AsLostSlot(check *explore.Failure) *explore.Failure {
 	f := *check
-	LostSlot.name(&f, check.Key)
+	LostSlot.setKindAndKey(&f, check.Key)
 	f.Message += "\nthe delayed goroutine has taken a slot of a buffered channel, and never gives it back"
 	return &f
 }

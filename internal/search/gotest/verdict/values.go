@@ -14,10 +14,10 @@ import (
 // empty if the first message has no value.
 type Samples []string
 
-// SampleOf returns the message of a failure as a sample. It returns "" for the failures that hasOwnName selects, such
-// as broken invariants, which have no values to compare.
+// SampleOf returns the message of a failure as a sample. It returns "" for the failures that listsOperations selects,
+// such as broken invariants, which have no values to compare.
 func SampleOf(f *explore.Failure) string {
-	if hasOwnName(f) {
+	if listsOperations(f) {
 		return ""
 	}
 	return decidingText(f)

@@ -70,11 +70,11 @@ type judge struct {
 	pkg gotest.Package
 	run overlay.Result
 	log records.Log
-	// released makes the judge compute failure keys as some earlier releases did, so that their files are recognized.
+	// legacyKeys makes the judge compute failure keys as some earlier releases did, so that their files are recognized.
 	// They took the innermost line of a dependency for a waiting test, and the outermost line of the goroutine for a
 	// data race.
-	released  bool
-	skipsRace func(*explore.Failure) bool // see Rules.SkipsRace
+	legacyKeys bool
+	skipsRace  func(*explore.Failure) bool // see Rules.SkipsRace
 }
 
 // Of returns the verdict of a run of a test of a package.
@@ -91,7 +91,7 @@ func Of(p gotest.Package, r overlay.Result, rules Rules) Verdict {
 	switch {
 	case j.failed(rules):
 		j.describe(&v)
-	case r.Left > 0 && rules.Leaks && j.left() != "": // Left also counts the runtime's goroutine for cleanups.
+	case r.Left > 0 && rules.Leaks && j.leakedStacks() != "": // Left also counts the runtime's goroutine for cleanups.
 		v.Failure = j.leak()
 	case rules.Timeout > 0 && OwnDuration(r) > rules.Timeout:
 		v.Failure = j.timeout(rules.Timeout)
@@ -131,7 +131,7 @@ func (j judge) describe(v *Verdict) {
 		v.Failure, v.EndedNode = j.nodeFailure(node), node.Name
 		v.previousKeys = []string{nodeEnds(node)}
 		if SymptomOf(v.Failure) == DataRace {
-			v.previousKeys = append(v.previousKeys, j.locate(DataRace, node.Log.Race).Key)
+			v.previousKeys = append(v.previousKeys, j.failureAt(DataRace, node.Log.Race).Key)
 			v.previousKeys = append(v.previousKeys, j.ofNode(node).wrapperKeys()...)
 		}
 		return
@@ -142,7 +142,7 @@ func (j judge) describe(v *Verdict) {
 	}
 	v.previousKeys = append(v.previousKeys, j.wrapperKeys()...)
 	released := j
-	released.released = true
+	released.legacyKeys = true
 	// end returns the failure of a process that has had a data race, has hung or has crashed, and otherwise nil.
 	if end := released.end(); end != nil {
 		v.previousKeys = append(v.previousKeys, end.Key)
@@ -168,7 +168,7 @@ func (j judge) processFailure() (f *explore.Failure, previousKeys []string) {
 	end := j.end()
 	switch {
 	case !checkFailed && end == nil:
-		f = j.exit()
+		f = j.exitFailure()
 		return f, []string{unknownKey}
 	case !checkFailed:
 		return end, nil
@@ -198,7 +198,7 @@ func (j judge) failedAt() time.Duration {
 func (j judge) brokenInvariant() *explore.Failure {
 	if broken, ok := j.log.First(records.Broken); ok {
 		if node := j.log.Node; node != nil && node.Log.Quit() { // The host has made a hanging node dump its stacks.
-			broken.Text = j.stacks(Deadlock, broken.Text, node.Log.Dump).Message
+			broken.Text = j.failureFromDump(Deadlock, broken.Text, node.Log.Dump).Message
 		}
 		return &explore.Failure{Key: broken.Name, Invariant: true, Message: broken.Text, At: broken.At, Who: "test"}
 	}
@@ -228,7 +228,7 @@ func (j judge) nodeFailure(node *records.Node) *explore.Failure {
 	var f *explore.Failure
 	switch {
 	case node.Log.Quit(): // The host has stopped the node.
-		f = own.stacks(WaitsOutside, name+" waits for something outside of the cluster:", node.Log.Dump)
+		f = own.failureFromDump(WaitsOutside, name+" waits for something outside of the cluster:", node.Log.Dump)
 	case node.Log.Dump != "":
 		f = own.crash(node.Log.Dump)
 		f.Message = ends + f.Message
@@ -239,7 +239,7 @@ func (j judge) nodeFailure(node *records.Node) *explore.Failure {
 		f = &explore.Failure{Key: nodeEnds(node)}
 		exit, _ := node.Log.First(records.Exit)
 		if frame, ok := own.programFrame(exit.Stack); ok && !InFramework(frame.Function, frame.File) {
-			f = own.locate(Exits, exit.Stack)
+			f = own.failureAt(Exits, exit.Stack)
 		}
 		f.Message = ends + gotest.LastLines(node.Output, 10)
 	}

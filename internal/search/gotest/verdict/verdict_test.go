@@ -19,9 +19,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-var queue = gotest.Package{Path: "example.com/m/queue", Folder: "/m/queue", Module: "/m", Library: "/go/src"}
+var queuePackage = gotest.Package{Path: "example.com/m/queue", Folder: "/m/queue", Module: "/m", Library: "/go/src"}
 
-func failureOf(r overlay.Result) *explore.Failure { return Of(queue, r, Rules{Leaks: true}).Failure }
+func failureOf(r overlay.Result) *explore.Failure {
+	return Of(queuePackage, r, Rules{Leaks: true}).Failure
+}
 
 // Each way in which a run can end gives the expected failure key. The function ends, in another test file, lists the
 // ways by name.
@@ -49,9 +51,9 @@ func TestOutputNeverChangesAVerdict(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		output := strings.Join(rapid.SliceOf(rapid.SampledFrom(pieces)).Draw(t, "output"), "")
 		for name, c := range ends() {
-			quiet := Of(queue, c.run, Rules{Leaks: true})
+			quiet := Of(queuePackage, c.run, Rules{Leaks: true})
 			c.run.Output = []byte(output)
-			noisy := Of(queue, c.run, Rules{Leaks: true})
+			noisy := Of(queuePackage, c.run, Rules{Leaks: true})
 			for _, f := range []*explore.Failure{quiet.Failure, noisy.Failure} {
 				if f != nil {
 					f.Message = "" // it may quote the output
@@ -64,20 +66,20 @@ func TestOutputNeverChangesAVerdict(t *testing.T) {
 
 func TestRulesDecideWhetherLeakedGoroutinesFailARun(t *testing.T) {
 	r := ends()["leak"].run
-	v := Of(queue, r, Rules{})
+	v := Of(queuePackage, r, Rules{})
 	require.Nil(t, v.Failure)
 	require.Equal(t, []string{"queue.clean at queue/queue.go:7"}, v.LeftAt, "each place once, and none of net/http")
 	r.Records.Entries = []records.Entry{{Kind: records.Ended}}
-	require.Nil(t, Of(queue, r, Rules{Leaks: true}).Failure, "only a goroutine of the runtime is left")
-	require.Nil(t, Of(queue, ends()["goleak in TestMain"].run, Rules{Programs: true}).Failure)
-	require.NotNil(t, Of(queue, ends()["os.Exit"].run, Rules{Programs: true}).Failure)
+	require.Nil(t, Of(queuePackage, r, Rules{Leaks: true}).Failure, "only a goroutine of the runtime is left")
+	require.Nil(t, Of(queuePackage, ends()["goleak in TestMain"].run, Rules{Programs: true}).Failure)
+	require.NotNil(t, Of(queuePackage, ends()["os.Exit"].run, Rules{Programs: true}).Failure)
 }
 
 func TestCheckFailedIsSetEvenIfACrashOrDeadlockFollows(t *testing.T) {
 	for name, want := range map[string]bool{
 		"error, then a crash of the program": true, "error, then a deadlock": true, "panic": false, "data race": false,
 	} {
-		require.Equal(t, want, Of(queue, ends()[name].run, Rules{}).CheckFailed, name)
+		require.Equal(t, want, Of(queuePackage, ends()[name].run, Rules{}).CheckFailed, name)
 	}
 }
 
@@ -87,7 +89,7 @@ func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
 		"queue/x_test.go:14: the store loses data":      {Verdict: control.StoreLosesData, Lost: []int{3}},
 		"queue/x_test.go:14: the empty store is broken": {Verdict: control.StoreIsBroken, Empty: true},
 	} {
-		v := Of(queue, failing(records.Entry{Kind: records.Store, Text: store.JSON()}, errorAt(14, "words")), Rules{})
+		v := Of(queuePackage, failing(records.Entry{Kind: records.Store, Text: store.JSON()}, errorAt(14, "words")), Rules{})
 		require.Equal(t, key, v.Failure.Key)
 		require.Equal(t, &store, v.Store)
 	}
@@ -105,7 +107,7 @@ func TestFailureOfAnExitedNodeNamesTheNode(t *testing.T) {
 	} {
 		r := failing()
 		r.Records.Node = &records.Node{Name: "a", Code: 2, At: time.Second, Output: panicDump, Log: log}
-		v := Of(queue, r, Rules{})
+		v := Of(queuePackage, r, Rules{})
 		require.Equal(t, [3]string{key, "a", "a"}, [3]string{v.Failure.Key, v.Failure.Who, v.EndedNode})
 		require.Equal(t, time.Second, v.Failure.At)
 	}
@@ -125,14 +127,14 @@ func TestFailuresOfProgramsNameTheProgram(t *testing.T) {
 	}
 	crashed := failing(begins("Get"), begins("Put"))
 	crashed.Records.Dump = panicDump
-	v := Of(queue, crashed, Rules{Programs: true})
+	v := Of(queuePackage, crashed, Rules{Programs: true})
 	require.Equal(t, [2]string{"panic at queue/queue.go:31", "Put"}, [2]string{v.Failure.Key, v.Program.Program})
 	require.Contains(t, v.Failure.Message, "goroutine 1: Put(1)\n")
 	require.True(t, v.PlaysPrograms)
 
 	raced := failing(begins("Get"), records.Entry{Kind: records.Race}, begins("Put"))
 	raced.Records.Race = []records.Frame{inProgram("Len", 12)}
-	v = Of(queue, raced, Rules{Programs: true})
+	v = Of(queuePackage, raced, Rules{Programs: true})
 	require.Equal(t, program.Race, v.Program.Kind)
 	require.Equal(t, "Get", v.Program.Program, "the process continues after a data race")
 
@@ -142,7 +144,7 @@ func TestFailuresOfProgramsNameTheProgram(t *testing.T) {
 
 func TestSkipsHaveTheFirstLineOfTheirReason(t *testing.T) {
 	r := failing(records.Entry{Kind: records.Skipped, Name: "TestX/a", Text: "x_test.go:3: no URL\n    set it\n"})
-	require.Equal(t, []Skip{{"TestX/a", "x_test.go:3: no URL"}}, Of(queue, r, Rules{}).Skipped)
+	require.Equal(t, []Skip{{"TestX/a", "x_test.go:3: no URL"}}, Of(queuePackage, r, Rules{}).Skipped)
 }
 
 // The key of the failure has the innermost line of the tested module, and not the line of the dependency.
@@ -150,7 +152,7 @@ func TestATestThatWaitsInADependencyIsNamedAfterItsOwnLine(t *testing.T) {
 	r := failing()
 	r.Records.Deadlocked = true
 	r.Records.Dump = strings.Replace(deadlockDump, "/go/src/sync/mutex.go", "/modules/lock.go", 1)
-	v := Of(queue, r, Rules{})
+	v := Of(queuePackage, r, Rules{})
 	require.Equal(t, "deadlock at queue/queue.go:50", v.Failure.Key)
 	require.Contains(t, v.Failure.Message, "queue/queue.go:50 (sync.Mutex.Lock in sync.(*Mutex).Lock)")
 	require.True(t, v.HadKey("deadlock at /modules/lock.go:46"), "files of released versions have that key")
@@ -173,7 +175,7 @@ func TestADataRaceIsNamedAfterItsAccess(t *testing.T) {
 		"test": {Records: log, Output: []byte(output)},
 		"node": {Records: records.Log{Node: &records.Node{Name: "a", Log: log, Output: output}}},
 	} {
-		v := Of(queue, r, Rules{})
+		v := Of(queuePackage, r, Rules{})
 		require.Equal(t, "data race at a b/add.go:40", v.Failure.Key, name)
 		require.Equal(t, "a.Add", v.Failure.Function, name)
 		require.NotContains(t, v.Failure.Message, "quoted", name)
@@ -187,7 +189,7 @@ func TestADataRaceShowsBothAccessesBelowManyCalls(t *testing.T) {
 	output := raceWarning + "\nWrite at 0x1 by goroutine 8:\n  m.take()\n      /m/a.go:3 +0x1\n" + calls +
 		"\nPrevious write at 0x1 by goroutine 9:\n  m.restock()\n      /m/b.go:7 +0x1\n" + calls + raceEnd
 	log := records.Log{Race: []records.Frame{{Function: "m.take", File: "/m/a.go", Line: 3}}}
-	v := Of(queue, overlay.Result{Records: log, Output: []byte(output)}, Rules{})
+	v := Of(queuePackage, overlay.Result{Records: log, Output: []byte(output)}, Rules{})
 	require.Regexp(t, `(?s)a\.go:3 .*\n\.\.\.\n\nPrevious write .*b\.go:7 .*\n\.\.\.$`, v.Failure.Message)
 }
 
@@ -195,7 +197,7 @@ func TestARaceOfAnAtomicOperationIsNamedAfterItsCaller(t *testing.T) {
 	output := raceWarning + "\nWrite at 0x1 by goroutine 8:\n  sync/atomic.AddInt32()\n      <autogenerated>:1 +0x1\n" +
 		"  m.take()\n      /m/a.go:3 +0x1\n" + raceEnd
 	log := records.Log{Race: []records.Frame{{Function: "m.take", File: filepath.FromSlash("/m/a.go"), Line: 3}}}
-	v := Of(queue, overlay.Result{Records: log, Output: []byte(output)}, Rules{})
+	v := Of(queuePackage, overlay.Result{Records: log, Output: []byte(output)}, Rules{})
 	require.Equal(t, "data race at a.go:3", v.Failure.Key)
 	released := Stored{Failure: &explore.Failure{Key: "data race at <autogenerated>:1", Message: output}}
 	require.True(t, released.IsRenamed(v.Failure, released.PreviousKeys(v, nil)))

@@ -22,19 +22,19 @@ var ordering = journey.Ordering(os.Getenv(journey.OrderingVariable))
 // groupTest is the test of one group, or of several groups in one cluster.
 type groupTest struct {
 	*servicecheck.Check
-	test   *testing.T
-	spec   journey.Spec
-	groups []journey.Group
-	group  journey.Group // the group that is being run
-	script journey.Script
-	how    string // how the judged requests were sent, such as "concurrently"
+	test    *testing.T
+	spec    journey.Spec
+	groups  []journey.Group
+	group   journey.Group // the group that is being run
+	script  journey.Script
+	sentHow string // sentHow the judged requests were sent, such as "concurrently"
 
 	// The other fields belong to the latest start of the service.
-	service *service
-	common  *user         // the simulated client, with its cookies and values, after the steps that prepare all groups
-	needs   []string      // the further steps that have prepared the current group
-	user    *user         // the same client after those further steps
-	filled  []load.Target // the group's requests, with their placeholders replaced
+	service      *service
+	preparedUser *user         // the simulated client, with its cookies and values, after the steps that prepare all groups
+	needs        []string      // the further steps that have prepared the current group
+	user         *user         // the same client after those further steps
+	filled       []load.Target // the group's requests, with their placeholders replaced
 }
 
 // check makes one run of the test of the groups.
@@ -43,7 +43,7 @@ func check(test *testing.T, spec journey.Spec, groups []journey.Group) {
 	if groups[0].Retries() { // the group repeats one step under faults
 		mode = servicecheck.Retried
 	}
-	t := &groupTest{test: test, spec: spec, groups: groups, how: mode.How}
+	t := &groupTest{test: test, spec: spec, groups: groups, sentHow: mode.How}
 	t.Check = servicecheck.New(&dbstate.Host{T: test}, mode, func(p servicecheck.Plan) dbstate.Service {
 		return t.start(c, p)
 	})
@@ -101,7 +101,7 @@ func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Servi
 	t.service = startService(t.test, c, t.spec, only)
 	u, err := t.service.play(t.scriptOf(g).Journeys, func() {}, func(*user, journey.Step, bool) {})
 	t.requirePrepared(err)
-	t.common, t.user, t.needs = u, u, g.Prelude()
+	t.preparedUser, t.user, t.needs = u, u, g.Prelude()
 	if isAlone {
 		t.fillRequests()
 	}

@@ -42,11 +42,11 @@ func (t *groupTest) decide(run *equivalence.Run) (equivalence.Verdict, error) {
 		}
 		// Each instance has its own memory, so later reads may differ from the reads in a run with a single instance.
 		isData := func(table string) bool { return table != "" && table != equivalence.ReadsTable }
-		if err == nil && other.Finding == equivalence.NoOrder && other.DiffersIn(isData) {
-			v, t.how = other, how
+		if err == nil && other.Finding == equivalence.NoSerialOrder && other.DiffersIn(isData) {
+			v, t.sentHow = other, how
 		}
 	}
-	return t.revise(*run, v, t.Serial(servicecheck.Shared))
+	return t.reviseVerdict(*run, v, t.Serial(servicecheck.Shared))
 }
 
 // runControl judges a run by the control that applies to its group, if any. how describes the control for the report.
@@ -72,7 +72,7 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 	return v, "when the request is sent again", err
 }
 
-// revise corrects a verdict in three cases.
+// reviseVerdict corrects a verdict in three cases.
 //
 // First, a run with a throttled request is judged after all if a quota refused the request, and not a rate limiter.
 //
@@ -82,7 +82,7 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 // Third, if the data is right, revise looks for secrets, credentials and successes that more responses have than in any
 // serial order. It leaves out secrets and credentials if a step is a deletion, which may rightly respond with the
 // deleted data.
-func (t *groupTest) revise(
+func (t *groupTest) reviseVerdict(
 	run equivalence.Run, v equivalence.Verdict, serial *servicecheck.Serial,
 ) (_ equivalence.Verdict, err error) {
 	if v.Throttled {
@@ -102,7 +102,7 @@ func (t *groupTest) revise(
 	if err == nil && v.OnlyResponses() && v.Disclosed == "" && v.Granted == "" && !t.group.Retries() {
 		v.ExtraSuccess, err = serial.ExceedsSuccesses(run, t.script.Contents())
 	}
-	if v.Finding != equivalence.NoOrder || v.OnlyResponses() {
+	if v.Finding != equivalence.NoSerialOrder || v.OnlyResponses() {
 		return v, err
 	}
 	skipped := t.Host.Do(control.Request{Action: control.Skipped}).Order.Skipped

@@ -86,11 +86,11 @@ func (r *groupRunner) prepareGroup(common *dbstate.Saved) error {
 	if err := common.Restore(); err != nil {
 		return err
 	}
-	r.user, r.needs = r.common.clone(), r.group.Prelude()
+	r.user, r.needs = r.preparedUser.clone(), r.group.Prelude()
 	r.Aside(func() {
 		steps := r.script.Preparation()
 		for _, step := range steps[len(steps)-len(r.needs):] {
-			r.requirePrepared(r.service.take(r.user, step))
+			r.requirePrepared(r.service.sendStep(r.user, step))
 		}
 	})
 	r.Data.ForgetCalls()
@@ -155,7 +155,7 @@ func (r *groupRunner) compare(run equivalence.Run) (control.Judgement, error) {
 	}
 	v, err := r.serial.Compare(run)
 	if err == nil {
-		v, err = r.revise(run, v, r.serial)
+		v, err = r.reviseVerdict(run, v, r.serial)
 	}
 	if err != nil {
 		return control.Judgement{}, err

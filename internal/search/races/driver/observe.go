@@ -27,8 +27,8 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	var writer *journey.Step // the latest step that has written
 	mark := func(m journey.Mark) (wrote bool) {
 		next := s.writeMark(files)
-		m.Wrote, latest, output = next != latest, next, s.first.Output()
-		m.Unseen = files.isUnseen
+		m.Wrote, latest, output = next != latest, next, s.firstInstance.Output()
+		m.Unseen = files.hasUnseenWrite
 		text, _ := json.Marshal(m) // Encoding plain values cannot fail.
 		records.Mark.Send(j.Name, string(text))
 		return m.Wrote
@@ -44,16 +44,16 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 		if mark(journey.Mark{NewCookie: newCookie}) {
 			writer = &step
 			// Repeat a GET that has changed nothing, to see whether it can be sent again.
-		} else if step.OnlyShows() && !newCookie {
+		} else if step.IsRepeatableGet() && !newCookie {
 			// Again marks the end of such a repetition.
-			mark(journey.Mark{Again: true, Failed: s.take(u, step) != nil})
+			mark(journey.Mark{Again: true, Failed: s.sendStep(u, step) != nil})
 		}
 	})
 	if err != nil {
 		time.Sleep(journey.SettleTime) // The service may log the cause after it has closed the connection.
 		t.Fatal(err.Error() + atStart +
 			spec.DescribeOutput("in earlier steps the service", strings.TrimPrefix(output, started)) +
-			spec.DescribeOutput("meanwhile the service", strings.TrimPrefix(s.first.Output(), output)))
+			spec.DescribeOutput("meanwhile the service", strings.TrimPrefix(s.firstInstance.Output(), output)))
 	}
 	if writer != nil && spec.Settings.Instances == 1 {
 		s.probeOverlap(u, *writer)
@@ -62,7 +62,7 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	// fail.
 	if data := dbstate.NewReader(&dbstate.Host{T: t}); len(s.SQL.Ignored) > 0 {
 		data.Begin(s.Service, false)
-		records.Unjudged.Send(j.Steps[0].ID, data.Unmatched())
+		records.Unjudged.Send(j.Steps[0].ID, data.UnmatchedIgnore())
 	}
 }
 
@@ -74,7 +74,7 @@ func (s *service) probeOverlap(u *user, step journey.Step) {
 	if len(u.cookies) > 0 {
 		guest := u.clone()
 		guest.cookies = nil
-		s.sendDuringPause(step, journey.WithGuest, u, guest)
+		s.sendDuringPause(step, journey.WithAnonymous, u, guest)
 	}
 }
 
@@ -94,8 +94,8 @@ func (s *service) sendDuringPause(step journey.Step, kind string, first, second 
 	case ended[0].Load():
 	case !ended[1].Load():
 		records.Resumed.Send(step.ID, kind)
-	case kind == journey.WithGuest:
-		records.Resumed.Send(step.ID, journey.GuestIsServed)
+	case kind == journey.WithAnonymous:
+		records.Resumed.Send(step.ID, journey.AnonymousIsServed)
 	}
 	s.database.Resume()
 	time.Sleep(journey.SettleTime)

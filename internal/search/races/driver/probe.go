@@ -42,14 +42,14 @@ func (t *groupTest) probe() {
 func (t *groupTest) takePrelude(u *user, g journey.Group) bool {
 	steps := t.scriptOf(g).Preparation()
 	return !slices.ContainsFunc(steps[len(steps)-len(g.Prelude()):], func(step journey.Step) bool {
-		return t.service.take(u, step) != nil
+		return t.service.sendStep(u, step) != nil
 	})
 }
 
 // canPrepare reports whether the second request of a pair gets all its values, with or without the first request.
 func (t *groupTest) canPrepare(pair journey.Group, afterFirst bool) bool {
-	u, steps := t.common.clone(), t.scriptOf(pair).Steps
-	if afterFirst && t.service.take(u, steps[0]) != nil || !t.takePrelude(u, pair) {
+	u, steps := t.preparedUser.clone(), t.scriptOf(pair).Steps
+	if afterFirst && t.service.sendStep(u, steps[0]) != nil || !t.takePrelude(u, pair) {
 		return false
 	}
 	_, err := u.Fill(steps[1])
@@ -60,7 +60,7 @@ func (t *groupTest) canPrepare(pair journey.Group, afterFirst bool) bool {
 // from each browser alone. It may not, because a second login may end the first session. The tables that the login has
 // changed are not compared, since a refusal may be a redirect that changes only these tables.
 func (t *groupTest) worksFromBoth(twin journey.Group, before equivalence.State) bool {
-	u := t.common.clone()
+	u := t.preparedUser.clone()
 	if !t.takePrelude(u, twin) {
 		return false
 	}
@@ -68,7 +68,7 @@ func (t *groupTest) worksFromBoth(twin journey.Group, before equivalence.State) 
 	ofLogin := equivalence.Changed(before, saved.State)
 	var effects []string
 	for _, step := range t.scriptOf(twin).Steps {
-		if saved.Restore() != nil || t.service.take(u, step) != nil {
+		if saved.Restore() != nil || t.service.sendStep(u, step) != nil {
 			return false
 		}
 		changed := equivalence.Changed(saved.State, t.Data.Read())
@@ -82,10 +82,10 @@ func (t *groupTest) worksFromBoth(twin journey.Group, before equivalence.State) 
 // countAccepted returns how often in a row the variant of a candidate (its second request, with altered fields)
 // succeeds and changes data.
 func (t *groupTest) countAccepted(candidate journey.Group) int {
-	u, state := t.common.clone(), t.Data.Read()
+	u, state := t.preparedUser.clone(), t.Data.Read()
 	step := t.scriptOf(journey.Group{Steps: candidate.Steps}).Steps[1]
 	for n := range candidate.Variant.Tries {
-		earlier, err := state, t.service.take(u, candidate.Variant.Of(step, n+1))
+		earlier, err := state, t.service.sendStep(u, candidate.Variant.Of(step, n+1))
 		state = t.Data.Read()
 		if err != nil || equivalence.Changed(earlier, state) == nil {
 			return n

@@ -22,10 +22,10 @@ type service struct {
 	dbstate.Service
 	host *dbstate.Host
 	// At most one of these is set.
-	postgres *cluster.Postgres
-	mysql    *cluster.MySQL
-	database *cluster.Node // the node of postgres or mysql, or the node that stands for SQLite; nil with only Redis
-	first    *cluster.Node // the instance that gets the steps of journeys
+	postgres      *cluster.Postgres
+	mysql         *cluster.MySQL
+	database      *cluster.Node // the node of postgres or mysql, or the node that stands for SQLite; nil with only Redis
+	firstInstance *cluster.Node // the instance that gets the steps of journeys
 	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
 	// cookies and redirects depend.
 	routes []string
@@ -73,7 +73,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 			continue
 		}
 		node := start(name, settings.Program, settings.Args...)
-		s.first, nodes = cmp.Or(s.first, node), append(nodes, name)
+		s.firstInstance, nodes = cmp.Or(s.firstInstance, node), append(nodes, name)
 		ip, err := awaitListener(name, address)
 		if err != nil {
 			t.Fatalf("%v\nits output:\n%s", err, node.Output())
@@ -81,7 +81,7 @@ func startService(t testing.TB, c *cluster.Cluster, spec journey.Spec, only int)
 		s.routes = append(s.routes, address+":"+ip)
 	}
 	// Quiet is how long the data must stay unchanged before it is read. Disturbed has the nodes that may crash.
-	s.Quiet, s.Disturbed = settings.Quiet, dbstate.SurvivingCrashes(nodes, s.Redis)
+	s.Quiet, s.Disturbed = settings.Quiet, dbstate.CrashSafeNodes(nodes, s.Redis)
 	if spec.HasSQLite() && s.Disturbed == nil { // SQLite cannot crash by itself.
 		s.Disturbed = nodes
 	}
@@ -103,7 +103,7 @@ func (s *service) startServers(c *cluster.Cluster, spec journey.Spec) (nodes []s
 		switch key, isKey := strings.CutPrefix(name, journey.RedisPrefix); {
 		case isKey:
 			keys = append(keys, key)
-		case spec.Settings.NamesCalls(name):
+		case spec.Settings.NamesStandIn(name):
 			calls = append(calls, name)
 		case !strings.HasPrefix(name, journey.StepPrefix):
 			tables = append(tables, name)
@@ -177,7 +177,7 @@ func (s *service) play(
 		}
 		for _, step := range j.Steps {
 			before := u.cookies
-			if err := s.take(u, step); err != nil {
+			if err := s.sendStep(u, step); err != nil {
 				return nil, err
 			}
 			if isLast {
@@ -188,9 +188,9 @@ func (s *service) play(
 	return u, nil
 }
 
-// take sends one step of a journey to the first instance, and then pauses for as long as the step asks.
-func (s *service) take(u *user, step journey.Step) error {
-	if err := u.take(step, s.routes[0]); err != nil {
+// sendStep sends one step of a journey to the first instance, and then pauses for as long as the step asks.
+func (s *service) sendStep(u *user, step journey.Step) error {
+	if err := u.sendStep(step, s.routes[0]); err != nil {
 		return fmt.Errorf("step %q fails: %s", step.Name, u.mask(err.Error()))
 	}
 	time.Sleep(step.Wait())

@@ -27,9 +27,9 @@ type sqliteWatch struct {
 
 	sqliteUse
 	sums string // the checksums of the tables at the latest mark; empty before the first mark
-	// isUnseen says that the compared file has changed before the latest mark, although no writing statement was
+	// hasUnseenWrite says that the compared file has changed before the latest mark, although no writing statement was
 	// observed.
-	isUnseen bool
+	hasUnseenWrite bool
 }
 
 // sqliteUse says which databases of SQLite the service has opened and changed.
@@ -60,7 +60,7 @@ func (w *sqliteWatch) mark() string {
 		fmt.Fprintln(&sums, t.Name, t.Count, t.Checksum)
 	}
 	// w.Writes counts the observed statements that may write.
-	w.isUnseen = w.sums != "" && sums.String() != w.sums && content.Usage.Writes == w.Writes
+	w.hasUnseenWrite = w.sums != "" && sums.String() != w.sums && content.Usage.Writes == w.Writes
 	w.Usage, w.sums, w.unreadable = content.Usage, sums.String(), err
 	return w.sums
 }

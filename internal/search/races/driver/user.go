@@ -78,9 +78,9 @@ func (u *user) asClientOf(steps []journey.Step, requests []load.Target) equivale
 
 func (u *user) mask(text string) string { return load.Target{Secrets: u.secrets}.Mask(text) }
 
-// take sends a step that must pass its checks, and keeps its values and cookies. route selects the instance of the
+// sendStep sends a step that must pass its checks, and keeps its values and cookies. route selects the instance of the
 // service that gets the request; it is an entry of load.Target.Resolve.
-func (u *user) take(step journey.Step, route string) error {
+func (u *user) sendStep(step journey.Step, route string) error {
 	request, err := u.Fill(step)
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func (t *groupTest) judgementOf(v equivalence.Verdict) (j control.Judgement, fou
 	case v.ExtraSuccess:
 		found.Rank = journey.ExtraSuccess
 	case v.OnlyResponses():
-	case v.Finding == equivalence.NoOrder:
+	case v.Finding == equivalence.NoSerialOrder:
 		found.Rank = journey.WrongData
 		found.Places, found.AllPlaces = dataPlaces(v.Mismatches[:1]), dataPlaces(v.Mismatches)
 	case v.Finding == equivalence.ServerError:
@@ -58,13 +58,13 @@ func (t *groupTest) report(run equivalence.Run, v equivalence.Verdict) {
 	}
 	switch {
 	case j.Key != "":
-		found.How, found.Responses, found.Mismatches = t.how, run.Responses, v.Mismatches
+		found.How, found.Responses, found.Mismatches = t.sentHow, run.Responses, v.Mismatches
 		found.WithoutBodies = t.describeWithoutBodies(run, v)
 		found.Symptom = journey.SymptomOf(run.Responses, v)
 		for i, r := range found.Responses { // A page of HTML would leave no room for the rows.
 			found.Responses[i].Text, found.Responses[i].Header = fmt.Sprintf("%.2000s", r.Text), ""
 		}
-		found.Send(t.group, strings.TrimSpace(t.ListRequests(run)+servicecheck.Explain(v, t.how)))
+		found.Send(t.group, strings.TrimSpace(t.ListRequests(run)+servicecheck.Explain(v, t.sentHow)))
 		t.test.FailNow()
 	case j.Equal && v.Throttled:
 		records.Counted.Send(t.group.ThrottledKey(), "")
@@ -101,7 +101,7 @@ func (t *groupTest) describeWithoutBodies(run equivalence.Run, v equivalence.Ver
 			}
 		}
 	})
-	return strings.TrimSpace(b.String() + servicecheck.Explain(v, t.how))
+	return strings.TrimSpace(b.String() + servicecheck.Explain(v, t.sentHow))
 }
 
 // status matches the HTTP status code at the beginning of a response's text.

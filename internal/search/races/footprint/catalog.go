@@ -20,7 +20,7 @@ type Effect struct {
 	// IsScript says that the text has several SQLite statements, between which other connections could run statements.
 	IsScript bool
 
-	takesFile    bool // whether the statement holds the write lock of SQLite if it succeeds
+	locksFile    bool // whether the statement holds the write lock of SQLite if it succeeds
 	seesData     bool // whether the statement may read data, and so take a snapshot
 	touchesLocks bool // whether the statement may release or check the locks of its transaction
 }
@@ -32,7 +32,7 @@ func (e Effect) IsSingleWrite() bool {
 
 func (e Effect) isPlainRead() bool {
 	for name, mode := range e.Footprint {
-		if mode != Read || name == unlisted {
+		if mode != Read || name == unlistedTables {
 			return false
 		}
 	}
@@ -75,10 +75,10 @@ func (w words) has(wanted ...string) bool {
 type action uint8
 
 const (
-	shares  action = 1 << iota // takes a shared lock, as FOR SHARE does
-	refers                     // checks a foreign key
-	locks                      // takes an exclusive lock, as FOR UPDATE does
-	revises                    // updates only plain columns, whose change affects nothing else; see Catalog.isPlain
+	locksShared action = 1 << iota // takes a shared lock, as FOR SHARE does
+	refers                         // checks a foreign key
+	locks                          // takes an exclusive lock, as FOR UPDATE does
+	plainWrite                     // updates only plain columns, whose change affects nothing else; see Catalog.isPlain
 	inserts
 	updates
 	deletes
@@ -92,7 +92,7 @@ func (w words) action() (a action) {
 		case word == "update" && (before == "for" || before == "key" && w[max(i-2, 0)] == "no"):
 			a |= locks
 		case word == "share":
-			a |= shares
+			a |= locksShared
 		case word == "insert":
 			a |= inserts
 		case word == "update":
@@ -112,9 +112,9 @@ func (a action) mode() Mode {
 		return Write
 	case a&locks != 0:
 		return Lock
-	case a&shares != 0:
+	case a&locksShared != 0:
 		return Share
-	case a&revises != 0:
+	case a&plainWrite != 0:
 		return Revise
 	case a&refers != 0:
 		return Refer
@@ -184,7 +184,7 @@ func (x *expansion) addStatement(w words) {
 		x.addSource(w, 0)
 		isSystem := func(word string) bool { return strings.HasPrefix(word, "pg_") || word == "information_schema" }
 		if len(x.Footprint) == 0 && (w.action() != 0 || w.has("from")) && !slices.ContainsFunc(w, isSystem) {
-			x.Footprint[unlisted] = w.action().mode()
+			x.Footprint[unlistedTables] = w.action().mode()
 		}
 	default:
 		x.seesData, x.Footprint[everything] = true, Write
@@ -207,7 +207,7 @@ func (x *expansion) addSource(w words, inherited action) {
 		case opaqueWords.has(word):
 			x.Footprint[everything] = Write
 		case serverFunctions.has(word), strings.Contains(word, "_advisory_"), strings.HasPrefix(word, "lo_"):
-			x.Footprint[server] = Write
+			x.Footprint[serverState] = Write
 		}
 		if x.catalog[word] != nil {
 			x.addName(word, a)
@@ -220,13 +220,13 @@ func (x *expansion) addName(name string, a action) {
 		return
 	}
 	x.done[use{name, a}] = true
-	writes := a&(changes|revises) != 0
+	writes := a&(changes|plainWrite) != 0
 	for _, d := range x.catalog[name] {
 		x.isIndirect = x.isIndirect || d.use == control.IsView || d.use == control.OnUse
 		switch {
 		case d.use == control.IsTable:
 			x.Footprint[name] |= a.mode()
-		case d.use == control.IsView && a&revises != 0: // The view shares its name with a table, or is a partition.
+		case d.use == control.IsView && a&plainWrite != 0: // The view shares its name with a table, or is a partition.
 			x.addSource(d.source, updates)
 		case d.use == control.IsView:
 			x.addSource(d.source, a)
@@ -236,7 +236,7 @@ func (x *expansion) addName(name string, a action) {
 			x.addSource(d.source, refers)
 		case d.use == control.OnUse, d.use == control.OnWrite && writes,
 			d.use == control.OnUpdate && a&updates != 0, d.use == control.OnDelete && a&deletes != 0:
-			x.addSource(d.source, shares)
+			x.addSource(d.source, locksShared)
 		}
 	}
 }

@@ -163,9 +163,9 @@ func (x *expansion) addReadColumns(t tokens, w words) {
 // addPlainUpdate adds the table and columns that plainUpdate has returned to the footprint. The tables of subqueries
 // get a shared lock, because MySQL locks what they read.
 func (x *expansion) addPlainUpdate(w words, table string, columns words) {
-	x.addName(table, revises)
+	x.addName(table, plainWrite)
 	for _, name := range append(columns, anyColumn) {
 		x.Footprint[column(table, name)] |= Publish // Publish: the statement makes a change visible
 	}
-	x.addSource(w[1:], shares)
+	x.addSource(w[1:], locksShared)
 }

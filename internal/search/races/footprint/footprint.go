@@ -42,9 +42,9 @@ func (m Mode) conflicts(other Mode) bool {
 
 // Pseudo-tables: names in a Footprint that do not belong to a real table.
 const (
-	everything = "*"
-	unlisted   = "(unlisted)" // tables that the catalog lacks
-	server     = "(server)"   // advisory locks, and other state that no transaction guards
+	everything     = "*"
+	unlistedTables = "(unlisted)" // tables that the catalog lacks
+	serverState    = "(server)"   // advisory locks, and other state that no transaction guards
 )
 
 // Footprint says how a statement touches each table and column. It is not changed once it is shared.
@@ -94,7 +94,7 @@ func (f Footprint) Changes(other Footprint) bool {
 }
 
 // MayWaitFor reports whether a statement may be blocked by a session whose transaction has some locks.
-func (f Footprint) MayWaitFor(locks Footprint) bool { return f[server] != 0 || f.Conflicts(locks) }
+func (f Footprint) MayWaitFor(locks Footprint) bool { return f[serverState] != 0 || f.Conflicts(locks) }
 
 // String lists the tables, without columns and without the pseudo-tables for SQLite's locks (file and readers).
 func (f Footprint) String() string {

@@ -26,19 +26,19 @@ func (c Catalog) OfSQLite(s *dbwire.Statement) Effect {
 	case isScript && e.Verb != "create" && len(e.Footprint) > 0:
 		e.IsScript = e.Verb != "pragma"
 	case e.Verb == "begin" && w.has("exclusive"):
-		e.Footprint, e.takesFile = Footprint{file: Lock, readers: Lock}, true
+		e.Footprint, e.locksFile = Footprint{file: Lock, readers: Lock}, true
 	// s.Locks says that a driver sends its own form of BEGIN, which may take the write lock.
 	case e.Verb == "begin" && (w.has("immediate") || s.Locks):
-		e.Footprint, e.takesFile = Footprint{file: Lock}, !s.Locks
+		e.Footprint, e.locksFile = Footprint{file: Lock}, !s.Locks
 	case e.Verb == "pragma" && !w.has("user_version", "application_id", "wal_checkpoint", "incremental_vacuum"):
 		return Effect{Verb: e.Verb}
-	case e.Footprint[unlisted] == Read: // The name of a table may be in single quotes.
+	case e.Footprint[unlistedTables] == Read: // The name of a table may be in single quotes.
 		e.Footprint = Footprint{everything: Read}
 	}
 	switch {
 	case e.Verb == "begin" && !isScript:
 	case e.Footprint.publishes():
-		e.Footprint, e.takesFile = e.Footprint.Plus(Footprint{file: Write}), true
+		e.Footprint, e.locksFile = e.Footprint.Plus(Footprint{file: Write}), true
 	case len(e.Footprint) > 0:
 		e.Footprint = maps.Clone(e.Footprint)
 		for name := range e.Footprint {
@@ -72,7 +72,7 @@ func (t *Transaction) Outlast(hasFailed, inBlock bool) (more Footprint) {
 		more = Footprint{file: Share}
 		t.held = t.held.Plus(more)
 	}
-	t.ownsFile = inBlock && (t.ownsFile || e.takesFile && !hasFailed)
+	t.ownsFile = inBlock && (t.ownsFile || e.locksFile && !hasFailed)
 	if !inBlock {
 		return t.held
 	}

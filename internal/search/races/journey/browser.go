@@ -143,7 +143,7 @@ func (p Plan) twinOf(g Group, d depth) Group {
 		for used := range all[i].uses {
 			isPossible = isPossible && (sent[used] || repeats[used])
 		}
-		mayHelp := !all[i].writes || d == withWrites && (all[i].opaque || all[second].readsWritesOf(all[i]))
+		mayHelp := !all[i].writes || d == withWrites && (all[i].hidesWrite || all[second].readsWritesOf(all[i]))
 		repeats[i] = repeats[i] || isPossible && mayHelp && !j.Steps[i].ExpectsRefusal()
 	}
 	for i, step := range j.Steps {

@@ -26,8 +26,8 @@ func TestEachRequestOfASecondBrowserGetsTheStepsThatItNeeds(t *testing.T) {
 	plan := j.Plan([]Effect{
 		{NewCookie: true}, {}, effect("INSERT addresses"), effect("UPDATE likes"), effect("INSERT orders"),
 		effect("SELECT addresses", "INSERT parcels"), effect("UPDATE settings"),
-	}, Settings{Copies: 2}, everything)
-	twins, failed := plan.Twins(everything, func(g Group) bool {
+	}, Settings{Copies: 2}, allGroups)
+	twins, failed := plan.Twins(allGroups, func(g Group) bool {
 		needs := map[string]string{"checkout": "cart", "ship": "address", "admin": "the only session"}[g.Steps[0]]
 		return needs == "" || slices.Contains(g.Login, needs+browserSuffix)
 	})
@@ -51,7 +51,7 @@ func TestASecondBrowserLogsInButCreatesNothing(t *testing.T) {
 		step("create", "/things", "id"), edit, step("save", "/things/${id}?t=${csrf}"))
 	effects := []Effect{{}, effect("INSERT users"), {}, effect("INSERT things"), {}, effect("UPDATE things")}
 	twinsOf := func() map[string]Group {
-		twins, _ := all[0].Plan(effects, Settings{Copies: 3}, everything).Twins(everything, func(Group) bool {
+		twins, _ := all[0].Plan(effects, Settings{Copies: 3}, allGroups).Twins(allGroups, func(Group) bool {
 			return true
 		})
 		return byName(twins)

@@ -36,7 +36,7 @@ func (s Script) Curl(title string, v Verdict) string {
 	if len(v.AllPlaces) > 0 { // the tables and columns that differ from some serial order
 		fmt.Fprintln(w, "echo", textfmt.ShellQuote("now look at "+strings.Join(v.AllPlaces, ", ")))
 	}
-	head := fmt.Sprintf(curlHead, title, textfmt.ShellQuote(origin.FindString(s.Steps[0].Request.URL))) + curlFunctions
+	head := fmt.Sprintf(curlHead, title, textfmt.ShellQuote(urlOrigin.FindString(s.Steps[0].Request.URL))) + curlFunctions
 	for _, name := range slices.Sorted(maps.Keys(w.logins)) {
 		if strings.Contains(w.String(), "${"+name+"}") {
 			head += fmt.Sprintf("%s=$(printf %%s %s | base64 | tr -d '\\n')\n", name, w.logins[name])
@@ -242,7 +242,7 @@ func (w *curlWriter) arguments(step Step, t load.Target) string {
 	if t.Redirects > 0 {
 		command += " -L"
 	}
-	command += ` "$TARGET"` + w.word(origin.ReplaceAllString(t.URL, ""), false)
+	command += ` "$TARGET"` + w.word(urlOrigin.ReplaceAllString(t.URL, ""), false)
 	for _, h := range t.Headers {
 		if strings.EqualFold(h.Name, "Accept-Encoding") {
 			command += " --compressed"

@@ -28,9 +28,9 @@ const (
 
 const (
 	maxCandidates = 8 // the most candidates with one name
-	// To find a limit, a step is repeated up to maxCounted times if it counts rows. It is repeated up to maxUncounted
-	// times if it reads without counting, and then inserts a row or adds to a number.
-	maxCounted, maxUncounted = 128, 16
+	// To find a limit, a step is repeated up to maxTriesCounted times if it counts rows. It is repeated up to
+	// maxTriesUncounted times if it reads without counting, and then inserts a row or adds to a number.
+	maxTriesCounted, maxTriesUncounted = 128, 16
 )
 
 // Derivation has the groups that may be derived from a step.
@@ -104,7 +104,7 @@ func constantsOf(s dbwire.Statement) string {
 // hasValue reports whether some constants contain the value of a field as whole words.
 func hasValue(constants, value string) bool {
 	words := func(text string) string { return " " + strings.TrimSpace(notInID.ReplaceAllString(text, " ")) + " " }
-	return strings.Contains(words(constants), words(plain(value)))
+	return strings.Contains(words(constants), words(storedText(value)))
 }
 
 // appendDerivation adds what may be derived from copies, a group that sends one step twice, unless another step with
@@ -139,7 +139,7 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 	}
 	if len(own) == 0 && s.overwrite.Text != "" { // The service may encode what it stores.
 		own = slices.DeleteFunc(slices.Sorted(maps.Keys(fields)), func(name string) bool {
-			return path.Dir(name) == "path" || slices.Contains(s.pinned, plain(fields[name]))
+			return path.Dir(name) == "path" || slices.Contains(s.pinned, storedText(fields[name]))
 		})
 	}
 	values := j.otherValues(fields, own)
@@ -150,9 +150,9 @@ func (j Journey) appendDerivation(known []Derivation, copies Group, all []footpr
 	if variants, chooses := j.otherIDs(j.index(id)); chooses && (s.rereads || s.replaces) {
 		d.Gaps[add(id+idSuffix, 1, variants)] = otherValue
 	}
-	if tries := maxUncounted; s.adds {
+	if tries := maxTriesUncounted; s.adds {
 		if s.counts {
-			tries = maxCounted
+			tries = maxTriesCounted
 		}
 		name := add(id+limitSuffix, tries, append([]Variant{{}}, values...))
 		d.Gaps[name] = Gap{family, fmt.Sprintf("%q near a limit", id), approachLimit}
@@ -185,7 +185,7 @@ func (s suspicion) storedFields(fields map[string]string) []string {
 // writes reports whether the value of a field is among some written constants, or the field is named like a column
 // that the step overwrites.
 func (s suspicion) writes(constants, field, value string) bool {
-	if hasValue(constants, value) && !slices.Contains(s.pinned, plain(value)) {
+	if hasValue(constants, value) && !slices.Contains(s.pinned, storedText(value)) {
 		return true
 	}
 	squeeze := strings.NewReplacer("_", "", "-", "").Replace

@@ -32,7 +32,7 @@ func sent(statements ...string) (e Effect) {
 // step, and a candidate is a derived group that sends a variant concurrently with a step of the journey.
 func firstCandidates(t *testing.T, steps []load.Step, effects ...Effect) map[string]string {
 	all, first := journeysOf(t, steps...), map[string]string{}
-	for _, d := range all[0].Plan(effects, Settings{Copies: 2}, everything).Derivations {
+	for _, d := range all[0].Plan(effects, Settings{Copies: 2}, allGroups).Derivations {
 		for _, g := range slices.Backward(d.Candidates) {
 			script, err := all.Script(g)
 			require.NoError(t, err)
@@ -65,13 +65,13 @@ func TestAStepThatWritesBackGetsVariantsOfTheSameRow(t *testing.T) {
 func TestAStepThatCountsRowsIsRepeatedUntilOneBelowItsLimit(t *testing.T) {
 	all := journeysOf(t, step("add", "/add?owner=ann&name=p1"))
 	counting := sent("SELECT count(*) FROM p WHERE owner = 'ann'", "INSERT INTO p (owner, name) VALUES ('ann', 'p1')")
-	d := all[0].Plan([]Effect{counting}, Settings{Copies: 2}, everything).Derivations[0]
+	d := all[0].Plan([]Effect{counting}, Settings{Copies: 2}, allGroups).Derivations[0]
 	// A gap is something that is not checked, and its remedy says how to check it.
 	require.Contains(t, d.Gaps["add,add:limit"].Remedy, "room for only one more")
 	varied := d.Candidates[len(d.Candidates)-1]
-	for _, accepted := range []int{0, 1, maxCounted} {
-		// Fit turns a candidate into a group, given how many repetitions the service has accepted. maxCounted is the
-		// most that are tried for a step that counts rows, so no limit was found then.
+	for _, accepted := range []int{0, 1, maxTriesCounted} {
+		// Fit turns a candidate into a group, given how many repetitions the service has accepted. maxTriesCounted is
+		// the most that are tried for a step that counts rows, so no limit was found then.
 		_, fits := varied.Fit(accepted)
 		require.False(t, fits, accepted)
 	}
@@ -107,9 +107,9 @@ func TestOnlyReadsThatMayBeCachedAreSentAfterAGroup(t *testing.T) {
 	reads := []string{"cached", "set-1"}
 	require.Equal(t, []Group{
 		{Steps: []string{"set", "set"}, Reads: reads}, {Steps: []string{"set", "cached"}, Reads: reads},
-	}, j.Plan(effects, Settings{Copies: 2}, everything).Groups)
+	}, j.Plan(effects, Settings{Copies: 2}, allGroups).Groups)
 	require.Equal(t, []Group{{Steps: []string{"set", "set"}, Reads: reads[1:]}},
-		j.Plan(effects, Settings{Copies: 2, Ignore: []string{"step:cached"}}, everything).Groups)
+		j.Plan(effects, Settings{Copies: 2, Ignore: []string{"step:cached"}}, allGroups).Groups)
 }
 
 // Plan.Incidental lists the tables that look like logs or sessions, in which wrong data is often harmless.
@@ -117,7 +117,7 @@ func TestALogThatManyRoutesWriteIsIncidental(t *testing.T) {
 	j := journeysOf(t, step("a", "/a"), step("b", "/b"), step("c", "/c"))[0]
 	logged := effect("SELECT x", "UPDATE x", "INSERT log")
 	effects := []Effect{logged, logged, effect("UPDATE x", "INSERT payments", "INSERT log")}
-	require.Equal(t, []string{"log"}, j.Plan(effects, Settings{Copies: 2}, everything).Incidental)
+	require.Equal(t, []string{"log"}, j.Plan(effects, Settings{Copies: 2}, allGroups).Incidental)
 }
 
 func TestACreationIsSentAgainWithTheDeletionOfItsResource(t *testing.T) {
@@ -136,10 +136,10 @@ func TestAValueThatIsStoredEncodedIsVariedToo(t *testing.T) {
 func TestALimitThatRepetitionsDoNotReachIsReportedAsNotChecked(t *testing.T) {
 	withdrawal := sent("SELECT balance FROM accounts", "UPDATE accounts SET balance = balance - 25")
 	d := journeysOf(t, step("take", "/take"))[0].
-		Plan([]Effect{withdrawal}, Settings{Copies: 2}, everything).Derivations[0]
+		Plan([]Effect{withdrawal}, Settings{Copies: 2}, allGroups).Derivations[0]
 	unreached := []Gap{{"take,take", `"take" near a limit`, approachLimit}}
-	// maxUncounted is the most repetitions that are tried for a step that does not count rows.
-	for accepted, want := range map[int][]Gap{0: unreached, 1: nil, 4: nil, maxUncounted: unreached} {
+	// maxTriesUncounted is the most repetitions that are tried for a step that does not count rows.
+	for accepted, want := range map[int][]Gap{0: unreached, 1: nil, 4: nil, maxTriesUncounted: unreached} {
 		groups, gaps := d.Resolve([]Probe{{Candidate: d.Candidates[0], Accepted: accepted}})
 		require.Equal(t, want, gaps, accepted)
 		require.Equal(t, accepted == 4, len(groups) == 1, accepted)
@@ -153,7 +153,7 @@ func TestAnIDChosenFromAListIsVariedOrReportedAsNotChecked(t *testing.T) {
 	steps[0].Target.Provide = []load.Provide{{Name: "a", Pointer: "/0/id"}, {Name: "title", Pointer: "/1/title"}}
 	vote := sent("DELETE FROM votes WHERE voter = 'ann'", "INSERT INTO votes VALUES (1, 'ann')")
 	_, gaps := journeysOf(t, steps...)[0].
-		Plan([]Effect{{}, vote}, Settings{Copies: 2}, everything).Derivations[0].Resolve(nil)
+		Plan([]Effect{{}, vote}, Settings{Copies: 2}, allGroups).Derivations[0].Resolve(nil)
 	require.Equal(t, []Gap{{"vote,vote", `"vote" with another value`, addVariant}}, gaps)
 
 	steps[0].Target.Provide[1] = load.Provide{Name: "b", Pointer: "/1/id"}

@@ -49,7 +49,7 @@ func endsBetween(episodes []episode, step, later int) bool {
 	return slices.ContainsFunc(episodes, func(e episode) bool { return e.has(step) && e.last < later })
 }
 
-func belongsTo(episodes []episode, step int) bool {
+func isInEpisode(episodes []episode, step int) bool {
 	return slices.ContainsFunc(episodes, func(e episode) bool { return e.has(step) })
 }
 
@@ -82,7 +82,7 @@ func (s Step) aimedAt(other Step) (_ Step, ok bool) {
 		}
 	}
 	query := strings.TrimPrefix(s.Path(), s.withoutQuery())
-	s.Request.URL = origin.FindString(s.Request.URL) + strings.Join(own, "/") + query
+	s.Request.URL = urlOrigin.FindString(s.Request.URL) + strings.Join(own, "/") + query
 	s.Request.Headers = slices.DeleteFunc(slices.Clone(s.Request.Headers), isPersonal)
 	for _, h := range other.Request.Headers {
 		if isPersonal(h) {
@@ -92,9 +92,9 @@ func (s Step) aimedAt(other Step) (_ Step, ok bool) {
 	return s, ok
 }
 
-// mayAim reports whether the second step can be redirected to the resource of the first step (see aimedAt), and then
-// needs no step between them.
-func (j Journey) mayAim(first, second int) bool {
+// mayRedirect reports whether the second step can be redirected to the resource of the first step (see aimedAt), and
+// then needs no step between them.
+func (j Journey) mayRedirect(first, second int) bool {
 	aimed, ok := j.Steps[second].aimedAt(j.Steps[first])
 	own := j.Steps[first].Request
 	isCopy := aimed.Request.Method == own.Method && aimed.Request.URL == own.URL &&

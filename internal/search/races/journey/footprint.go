@@ -19,9 +19,9 @@ type footprint struct {
 	newCookie  bool // the response sets a new cookie
 	logsIn     bool // see Step.mayLogIn
 	// mayWrite is also set for a POST that has only read: it may write in another order, as in write skew.
-	mayWrite bool
-	opaque   bool         // opaque says that the step writes although no statement shows it, as in a stored function.
-	uses     map[int]bool // uses has the steps whose values or cookies the step needs, also indirectly.
+	mayWrite   bool
+	hidesWrite bool         // hidesWrite says that the step writes although no statement shows it, as in a stored function.
+	uses       map[int]bool // uses has the steps whose values or cookies the step needs, also indirectly.
 	// showsMemory says that the step only reads, and that its response may not come from the databases. fillsCache
 	// says that the step reads less when it is sent again.
 	showsMemory, fillsCache bool
@@ -45,8 +45,8 @@ func (j Journey) footprints(effects []Effect) []footprint {
 		f.handler, f.logsIn = handlerOf(step, f.statements), step.mayLogIn()
 		isSafe := step.isSafe()
 		// Unseen says that the SQLite file has changed although no writing statement was observed.
-		f.opaque = effects[i].Wrote && (!isSafe || effects[i].Unseen) && !slices.ContainsFunc(f.statements, isWrite)
-		f.writes = f.opaque || slices.ContainsFunc(f.statements, isWrite)
+		f.hidesWrite = effects[i].Wrote && (!isSafe || effects[i].Unseen) && !slices.ContainsFunc(f.statements, isWrite)
+		f.writes = f.hidesWrite || slices.ContainsFunc(f.statements, isWrite)
 		f.mayWrite = f.writes || !isSafe
 		providers := map[int]bool{}
 		for _, name := range step.Request.IterationPlaceholders() {
@@ -139,7 +139,7 @@ func (a footprint) likelihood(b footprint) int {
 		return readsThenWrites
 	case a.anyPair(b, func(x, y dbwire.Statement) bool { return writesOf(x).Conflicts(writesOf(y)) }):
 		return writesSameRows
-	case a.readsWritesOf(b), b.readsWritesOf(a), a.opaque, b.opaque, a.route == b.route:
+	case a.readsWritesOf(b), b.readsWritesOf(a), a.hidesWrite, b.hidesWrite, a.route == b.route:
 		return oneWay
 	}
 	return unrelated

@@ -99,11 +99,11 @@ func uniqueID(name string, taken map[string]bool) string {
 	return id
 }
 
-var origin = regexp.MustCompile(`^[^/]*//[^/?#]*`)
+var urlOrigin = regexp.MustCompile(`^[^/]*//[^/?#]*`)
 
 // Address returns the host and the port to which the step is sent.
 func (s Step) Address() (string, error) {
-	start := origin.FindString(s.Request.URL)
+	start := urlOrigin.FindString(s.Request.URL)
 	u, err := url.Parse(start)
 	switch {
 	case err != nil || u.Hostname() == "":
@@ -179,7 +179,7 @@ func (s Step) ExpectsRefusal() bool {
 }
 
 // Path returns the URL of the step without its scheme and host.
-func (s Step) Path() string { return origin.ReplaceAllString(s.Request.URL, "") }
+func (s Step) Path() string { return urlOrigin.ReplaceAllString(s.Request.URL, "") }
 
 // String returns the name of the step with its request, whose placeholders are not filled.
 func (s Step) String() string {

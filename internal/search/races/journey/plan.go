@@ -42,17 +42,18 @@ type Plan struct {
 	footprints []footprint     // what each step of journey touches
 	episodes   []episode       // the ranges of steps from the creation of a resource to its deletion
 	positions  map[string]int  // of the steps, by their IDs
-	late       map[string]bool // the result of IsLate, by the name of a group
+	late       map[string]bool // the result of IsLowPriority, by the name of a group
 }
 
-// IsLate reports whether a group has a low priority, so that it is searched after the other groups of all journeys.
-func (p Plan) IsLate(g Group) bool { return p.late[g.Name()] || p.late[g.Family()] }
+// IsLowPriority reports whether a group has a low priority, so that it is searched after the other groups of all
+// journeys.
+func (p Plan) IsLowPriority(g Group) bool { return p.late[g.Name()] || p.late[g.Family()] }
 
 // A Selector returns those names of groups that the user has selected.
 type Selector func(names []string) map[string]bool
 
 // A recorded test suite sends most routes many times. After maxEarly groups with the same routes, further groups with
-// these routes are late: see Plan.IsLate.
+// these routes are late: see Plan.IsLowPriority.
 const maxEarly = 3
 
 // The number of pairs is quadratic, so the plan bounds the pairs that would take time from likelier groups.
@@ -87,7 +88,7 @@ type candidate struct {
 // no pair.
 func (j Journey) Plan(effects []Effect, settings Settings, selected Selector) (p Plan) {
 	all := j.footprints(effects)
-	j.markMemory(all, effects, settings.Ignore)
+	j.markInMemoryReads(all, effects, settings.Ignore)
 	p.journey, p.footprints, p.Incidental = j, all, incidentalTables(all, effects)
 	p.episodes, p.late, p.positions = j.episodes(all), map[string]bool{}, map[string]int{}
 	for i, step := range j.Steps {
@@ -138,9 +139,9 @@ func (p *Plan) candidates(effects []Effect, responses bool) (candidates []candid
 				}
 			case !endsBetween(p.episodes, first, second):
 				c.likelihood = a.likelihood(b)
-			case j.mayAim(first, second):
+			case j.mayRedirect(first, second):
 				c.likelihood, c.aimed = a.ofAnyRows().likelihood(b), true
-			case len(all) <= maxRepeatedSteps || a.route == b.route || !belongsTo(p.episodes, second):
+			case len(all) <= maxRepeatedSteps || a.route == b.route || !isInEpisode(p.episodes, second):
 				c.likelihood = max(a.likelihood(b), otherEpisode)
 			}
 			candidates = append(candidates, c)

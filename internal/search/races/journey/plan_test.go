@@ -31,8 +31,8 @@ func journeysOf(t *testing.T, steps ...load.Step) Journeys {
 	return all
 }
 
-// everything is a Selector that selects all groups.
-func everything(names []string) map[string]bool {
+// allGroups is a Selector that selects all groups.
+func allGroups(names []string) map[string]bool {
 	selected := map[string]bool{}
 	for _, name := range names {
 		selected[name] = true
@@ -111,7 +111,7 @@ func TestPlan(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c.settings.Copies = 2
 			var got []string
-			for _, g := range journeysOf(t, c.steps...)[0].Plan(c.effects, c.settings, everything).Groups {
+			for _, g := range journeysOf(t, c.steps...)[0].Plan(c.effects, c.settings, allGroups).Groups {
 				got = append(got, strings.Join(append([]string{g.Name()}, g.Needs...), "+"))
 			}
 			require.Equal(t, c.want, strings.Join(got, " "))
@@ -125,7 +125,7 @@ func TestEachPairOfWritersIsPlannedOrCounted(t *testing.T) {
 	for name := range strings.SplitSeq("abcdefghijklmnop", "") {
 		steps, effects = append(steps, step(name, "/"+name)), append(effects, effect("UPDATE "+name))
 	}
-	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2}, everything)
+	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2}, allGroups)
 	require.Len(t, p.Groups, 16+maxUnrelated)
 	require.Len(t, p.Omitted, 16*15/2-maxUnrelated)
 
@@ -138,19 +138,19 @@ func TestEachPairOfWritersIsPlannedOrCounted(t *testing.T) {
 }
 
 // Steps that share a URL, as in GraphQL, are still different operations: each gets its groups and its Derivation, which
-// has further groups that may be derived from the step. A late group (IsLate) waits until the other groups have been
-// searched.
+// has further groups that may be derived from the step. A late group (IsLowPriority) waits until the other groups have
+// been searched.
 func TestOperationsWithOneURLAreAllPlannedAndDerived(t *testing.T) {
 	var steps []load.Step
 	var effects []Effect
 	for name := range strings.SplitSeq("abcde", "") {
 		steps, effects = append(steps, step(name, "/graphql")), append(effects, effect("SELECT "+name, "INSERT "+name))
 	}
-	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2}, everything)
+	p := journeysOf(t, steps...)[0].Plan(effects, Settings{Copies: 2}, allGroups)
 	require.Len(t, p.Groups, 5+10)
 	require.Len(t, p.Derivations, 5)
-	require.False(t, p.IsLate(p.Groups[0]))
-	require.True(t, p.IsLate(p.Groups[14]))
+	require.False(t, p.IsLowPriority(p.Groups[0]))
+	require.True(t, p.IsLowPriority(p.Groups[14]))
 }
 
 // The step "edit" takes its ID from a list, which may be empty until "add" has run. A probe against the service finds
@@ -160,9 +160,9 @@ func TestAPairWhoseIDComesFromAListIsProbed(t *testing.T) {
 	list.Target.Method = "GET"
 	j := journeysOf(t, step("other", "/other"), step("add", "/add"), list, step("edit", "/edit/${id}"))[0]
 	effects := []Effect{effect("INSERT y"), effect("INSERT x"), effect("SELECT x"), effect("UPDATE x 1")}
-	p := j.Plan(effects, Settings{Copies: 2}, everything)
+	p := j.Plan(effects, Settings{Copies: 2}, allGroups)
 	for _, isEmpty := range []bool{false, true} {
-		groups := p.WithoutDependent(everything, func(pairs []Group) []Probe {
+		groups := p.WithoutDependent(allGroups, func(pairs []Group) []Probe {
 			require.Equal(t, []Group{{Steps: []string{"add", "edit"}, Needs: []string{"list"}}}, pairs)
 			return []Probe{{Candidate: pairs[0], NeedsFirst: isEmpty}}
 		})
@@ -172,7 +172,7 @@ func TestAPairWhoseIDComesFromAListIsProbed(t *testing.T) {
 
 func TestCopiesAreSentWithEqualAndWithFreshValues(t *testing.T) {
 	all, urls := journeysOf(t, step("buy", "/buy/${uuid()}")), map[string]int{}
-	for _, g := range all[0].Plan([]Effect{effect("UPDATE x")}, Settings{Copies: 3}, everything).Groups {
+	for _, g := range all[0].Plan([]Effect{effect("UPDATE x")}, Settings{Copies: 3}, allGroups).Groups {
 		script, err := all.Script(g)
 		require.NoError(t, err)
 		requests, err := NewScope(all[0], nil).FillAll(script.Steps)
@@ -196,8 +196,8 @@ func TestPlanOfATestSuite(t *testing.T) {
 			effect("DELETE feeds "+id))
 	}
 	all := journeysOf(t, steps...)
-	plan := all[0].Plan(effects, Settings{Copies: 2}, everything)
-	groups := slices.DeleteFunc(plan.Groups, plan.IsLate)
+	plan := all[0].Plan(effects, Settings{Copies: 2}, allGroups)
+	groups := slices.DeleteFunc(plan.Groups, plan.IsLowPriority)
 	at := slices.IndexFunc(groups, func(g Group) bool { return g.Name() == "edit,refresh" })
 	require.GreaterOrEqual(t, at, 0)
 	require.False(t, slices.ContainsFunc(groups, func(g Group) bool { return g.Name() == "edit,new-refresh" }))
@@ -288,7 +288,7 @@ func TestCurlComputesABasicLoginFromItsSecret(t *testing.T) {
 
 func TestAGroupNeedsAStepThatOnlyProvidesAValue(t *testing.T) {
 	j := journeysOf(t, step("a", "/a"), step("find", "/find", "id"), step("b", "/b/${id}"))[0]
-	groups := j.Plan([]Effect{effect("UPDATE x"), {}, effect("UPDATE x")}, Settings{Copies: 2}, everything).Groups
+	groups := j.Plan([]Effect{effect("UPDATE x"), {}, effect("UPDATE x")}, Settings{Copies: 2}, allGroups).Groups
 	require.Contains(t, groups, Group{Steps: []string{"a", "b"}, Needs: []string{"find"}})
 }
 
@@ -324,9 +324,9 @@ func TestPlanOfAJourneyThroughForms(t *testing.T) {
 	plan := j.Plan([]Effect{
 		effect("INSERT mails"), effect("INSERT users"), login, effect(seen), effect(seen),
 		effect(seen, "INSERT tasks"), effect(seen, "SELECT tasks"), effect(seen, "UPDATE tasks"),
-	}, Settings{Copies: 2}, everything)
+	}, Settings{Copies: 2}, allGroups)
 	require.Equal(t, 4, plan.Writers, "a page that notes a visit does not write")
-	require.False(t, slices.ContainsFunc(plan.Groups, plan.IsLate), "the query distinguishes the routes")
+	require.False(t, slices.ContainsFunc(plan.Groups, plan.IsLowPriority), "the query distinguishes the routes")
 	needs := map[string][]string{}
 	for _, g := range plan.Groups {
 		needs[g.Name()] = g.Needs

@@ -48,7 +48,7 @@ func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) [
 	}
 	isDependent := map[string]bool{}
 	for _, pairs := range suspects {
-		if !slices.ContainsFunc(pairs, func(g Group) bool { return !p.IsLate(g) }) {
+		if !slices.ContainsFunc(pairs, func(g Group) bool { return !p.IsLowPriority(g) }) {
 			continue // Late pairs are searched last and may get no time, so they are not worth a start of the service.
 		}
 		for chunk := range slices.Chunk(pairs, maxProbedPairs) {
@@ -66,7 +66,7 @@ func (p Plan) mayList(earlier int, ids []string) bool {
 	a := p.footprints[earlier].ofAnyRows()
 	return slices.ContainsFunc(ids, func(id string) bool {
 		step, b := p.journey.Steps[p.positions[id]], p.footprints[p.positions[id]]
-		return len(step.Request.Provide) > 0 && !b.writes && (a.opaque || a.createsRowsOf(b))
+		return len(step.Request.Provide) > 0 && !b.writes && (a.hidesWrite || a.createsRowsOf(b))
 	})
 }
 
@@ -79,7 +79,7 @@ func (d Derivation) Resolve(probes []Probe) (groups []Group, gaps []Gap) {
 		if fits {
 			groups = append(groups, g)
 			delete(open, g.Name())
-		} else if g.Variant.Tries == maxUncounted {
+		} else if g.Variant.Tries == maxTriesUncounted {
 			most[g.Name()] = max(most[g.Name()], p.Accepted)
 		}
 	}

@@ -8,17 +8,17 @@ import (
 // This file selects Group.Reads: the steps whose responses may show the service's in-memory state. Responses that come
 // from the databases add nothing, because the tables are compared directly.
 
-// OnlyShows reports whether a step can be sent again at any time: it is a GET whose response provides no value, such as
-// a token, to later steps.
-func (s Step) OnlyShows() bool { return s.Request.Method == "GET" && len(s.Request.Provide) == 0 }
+// IsRepeatableGet reports whether a step can be sent again at any time: it is a GET whose response provides no value,
+// such as a token, to later steps.
+func (s Step) IsRepeatableGet() bool { return s.Request.Method == "GET" && len(s.Request.Provide) == 0 }
 
-// markMemory sets showsMemory for the steps that may respond from the service's memory. all has the footprint of each
-// step: what the step reads and writes.
+// markInMemoryReads sets showsMemory for the steps that may respond from the service's memory. all has the footprint of
+// each step: what the step reads and writes.
 //
 // It marks the steps that read less from the databases when they are sent again, and the steps that show a written
 // resource without reading its tables. Other steps without database reads are not marked: a health check may show the
 // size of a pool, which rightly differs after concurrent requests.
-func (j Journey) markMemory(all []footprint, effects []Effect, ignored []string) {
+func (j Journey) markInMemoryReads(all []footprint, effects []Effect, ignored []string) {
 	// If SQLite's statements cannot be observed, every step would seem to respond without a read.
 	isUnseen := slices.ContainsFunc(effects, func(e Effect) bool { return e.Unseen })
 	for i, f := range all {

@@ -29,7 +29,7 @@ func (all Journeys) AddSecrets(to *redact.Secrets) {
 // isLiteralCredential reports whether the value of a field is a credential that is written out, and not a placeholder.
 // No Variant (a changed copy of a request) may copy such a value, because variants are stored in failure files.
 func isLiteralCredential(field, value string) bool {
-	value = plain(value)
+	value = storedText(value)
 	return redact.IsCredential(path.Base(field), value) && !redact.IsCommon(value) && !strings.Contains(value, "${")
 }
 

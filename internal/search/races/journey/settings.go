@@ -129,8 +129,8 @@ func (s Settings) ComparedHosts() []string {
 	return slices.DeleteFunc(s.Hosts(), func(host string) bool { return slices.Contains(s.Ignore, host) })
 }
 
-// NamesCalls reports whether an element of Ignore is the host of a node, alone or with a path.
-func (s Settings) NamesCalls(ignored string) bool {
+// NamesStandIn reports whether an element of Ignore is the host of a node, alone or with a path.
+func (s Settings) NamesStandIn(ignored string) bool {
 	host, _, _ := strings.Cut(ignored, "/")
 	return slices.Contains(s.Hosts(), host)
 }

@@ -106,9 +106,9 @@ func CutRepetitions(all []Mark, statements []dbwire.Statement) (marks []Mark, _ 
 // The driver pauses the database and sends two requests, to find out whether the service handles them concurrently.
 // These are the texts of the records.Resumed that ends the pause. "Guest" here means a visitor who is not logged in.
 const (
-	SameSession   = ""               // Both requests have had the user's cookies.
-	WithGuest     = "guest"          // The second request has had no cookies.
-	GuestIsServed = "guest responds" // like WithGuest, and the second request has had its response during the pause
+	SameSession       = ""               // Both requests have had the user's cookies.
+	WithAnonymous     = "guest"          // The second request has had no cookies.
+	AnonymousIsServed = "guest responds" // like WithAnonymous, and the second request has had its response during the pause
 )
 
 // FirstStepMark is the index of the mark that ends the first step.

@@ -32,7 +32,7 @@ func SymptomOf(responses []equivalence.Response, v equivalence.Verdict) Symptom 
 		return !slices.Equal(statusesOf(serial), statuses)
 	})
 	switch {
-	case v.Finding == equivalence.NoOrder && slices.ContainsFunc(responses, isRefusal) && len(alike) == 0 &&
+	case v.Finding == equivalence.NoSerialOrder && slices.ContainsFunc(responses, isRefusal) && len(alike) == 0 &&
 		!slices.ContainsFunc(v.SerialResponses, func(serial []equivalence.Response) bool {
 			return countRefusals(serial) > countRefusals(responses)
 		}): // This is no symptom: a corrected service may refuse one of two concurrent requests, too.

@@ -14,7 +14,7 @@ func TestASymptomOccursInNoSerialOrder(t *testing.T) {
 	type responses = []equivalence.Response
 	one, two := equivalence.Response{Status: 200, Text: "1"}, equivalence.Response{Status: 200, Text: "2"}
 	of := func(run responses, serial ...responses) Symptom {
-		return SymptomOf(run, equivalence.Verdict{Finding: equivalence.NoOrder, SerialResponses: serial})
+		return SymptomOf(run, equivalence.Verdict{Finding: equivalence.NoSerialOrder, SerialResponses: serial})
 	}
 	assert.Equal(t, Symptom{Statuses: []int{200, 200}}, of(responses{one, two}, responses{one, {Status: 409}}))
 	assert.Equal(t, Symptom{[]int{200, 200}, true}, of(responses{one, one}, responses{one, two}))

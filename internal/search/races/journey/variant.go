@@ -86,7 +86,7 @@ func (s Step) fields() map[string]string {
 		addPairs("form/", string(body))
 	}
 	maps.DeleteFunc(fields, func(name, value string) bool {
-		return name == "json" || value == "null" || plain(value) == "" || strings.Contains(value, "${")
+		return name == "json" || value == "null" || storedText(value) == "" || strings.Contains(value, "${")
 	})
 	return fields
 }
@@ -101,8 +101,8 @@ func addJSON(fields map[string]string, name string, value []byte) {
 	}
 }
 
-// plain returns the text that a database gets for a value, or for the last element of a list.
-func plain(value string) string {
+// storedText returns the text that a database gets for a value, or for the last element of a list.
+func storedText(value string) string {
 	var list []json.RawMessage
 	if json.Unmarshal([]byte(value), &list) == nil {
 		if len(list) == 0 {
@@ -134,7 +134,7 @@ func (s Step) with(field, value string) Step {
 		}
 		path = strings.Join(parts, "/")
 	}
-	s.Request.URL = origin.FindString(s.Request.URL) + strings.TrimSuffix(path+"?"+query, "?")
+	s.Request.URL = urlOrigin.FindString(s.Request.URL) + strings.TrimSuffix(path+"?"+query, "?")
 	return s
 }
 

@@ -60,7 +60,7 @@ func (q questions) deferral(statement string) choice.Choice {
 func choicesOf(steps []Step) map[string]int {
 	choices, asked := map[string]int{enabling().Key(): 1}, questions{}
 	for i, step := range steps {
-		if question := asked.after(steps[:i]); step.Request != serial(steps[:i], step.Enabled) {
+		if question := asked.after(steps[:i]); step.Request != pickSerially(steps[:i], step.Enabled) {
 			choices[question.Key()] = step.Request + 1
 		}
 		if step.Label == ClockLabel {
@@ -102,6 +102,6 @@ func (r replay) Next(time.Duration) (Picker, bool) {
 		if request := r.chooser.Choose(r.asked.after(steps)) - 1; slices.Contains(enabled, request) {
 			return request
 		}
-		return serial(steps, enabled)
+		return pickSerially(steps, enabled)
 	}, true
 }

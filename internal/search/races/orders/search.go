@@ -101,10 +101,10 @@ func (s *Search) HasMore() bool {
 		(s.bound == "" || s.runs < maxBoundedRuns))
 }
 
-// Bound returns why there may be further orders. It is empty if all were run. Each constant of the type Bound is one
-// such reason: for example, Background says that background work uses the same data, and Irregular that the same order
-// gives other statements or results.
-func (s *Search) Bound() Bound {
+// WhyIncomplete returns why there may be further orders. It is empty if all were run. Each constant of the type Bound
+// is one such reason: for example, Background says that background work uses the same data, and Irregular that the same
+// order gives other statements or results.
+func (s *Search) WhyIncomplete() Bound {
 	switch {
 	case s.bound != "":
 		return s.bound
@@ -156,7 +156,7 @@ func (s *Search) Next(age time.Duration) (_ Picker, isLast bool) {
 	case s.phase == closed:
 		return nil, false
 	case s.phase != exploring:
-		return serial, s.phase == closing
+		return pickSerially, s.phase == closing
 	case s.tree != nil:
 		s.walk = s.tree.next()
 		pick = s.walk.pick
@@ -224,7 +224,7 @@ func (s *Search) Judge(t Trace, j control.Judgement) {
 	case !j.Equal && !onlyResponses, s.phase == closing && t.Lacking,
 		s.phase == closing && s.bound == "" && !slices.Equal(s.labels(s.opening), s.labels(t.Steps)):
 		s.phase = closed
-		if s.bound == Irregular || s.bound == Unchecked {
+		if s.bound == NotRepeatable || s.bound == Unchecked {
 			s.bound = ""
 		}
 		s.Stop(Memory)
@@ -296,7 +296,7 @@ func (s *Search) explore(t Trace, j control.Judgement) {
 	case s.restarts < maxRestarts:
 		s.tree, s.restarts = newTree(), s.restarts+1
 	default:
-		s.bound, s.Tainted = Irregular, true
+		s.bound, s.Tainted = NotRepeatable, true
 	}
 }
 
@@ -306,7 +306,7 @@ func (s *Search) suspect(key string, steps []Step) {
 	switch i := slices.IndexFunc(s.Suspects, func(known Suspect) bool { return known.Key == key }); {
 	case i < 0 && len(s.Suspects) >= maxSuspects:
 		s.Suspects = append(s.Suspects, found)
-		s.Stop(Irregular)
+		s.Stop(NotRepeatable)
 	case i < 0:
 		s.Suspects = append(s.Suspects, found)
 	case len(found.Choices) < len(s.Suspects[i].Choices):

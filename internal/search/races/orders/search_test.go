@@ -112,7 +112,7 @@ func TestTheSearchRunsEachEquivalenceClassOfOrdersOnce(t *testing.T) {
 		})
 		require.Equal(t, want, got, p)
 		require.Equal(t, len(want), s.Distinct(), p)
-		require.Empty(t, s.Bound(), p)
+		require.Empty(t, s.WhyIncomplete(), p)
 	}
 }
 
@@ -140,7 +140,7 @@ func TestASearchAffectedByClusterReuseDoesNotClaimAllOrders(t *testing.T) {
 			test.change(runs, &trace, &j)
 			return trace, j
 		})
-		require.Equal(t, test.want, s.Bound())
+		require.Equal(t, test.want, s.WhyIncomplete())
 	}
 }
 
@@ -194,7 +194,7 @@ func TestAnUndeferrableCommitMarksTheSearchIncompleteButDoesNotStopIt(t *testing
 			}
 			return Trace{Steps: steps}, control.Judgement{Equal: true}
 		})
-		require.Equal(t, want, s.Bound())
+		require.Equal(t, want, s.WhyIncomplete())
 		require.Equal(t, 70, s.Distinct())
 	}
 }
@@ -208,5 +208,5 @@ func TestASearchWithAWarmCacheDoesNotClaimAllOrders(t *testing.T) {
 		}
 		return Trace{Steps: steps}, control.Judgement{Equal: true}
 	})
-	require.Equal(t, Memory, s.Bound())
+	require.Equal(t, Memory, s.WhyIncomplete())
 }

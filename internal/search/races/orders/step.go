@@ -84,25 +84,25 @@ type Bound string
 
 // The bounds. Their texts are shown to the user.
 const (
-	Memory      Bound = "the service keeps state outside its databases"
-	Waiting     Bound = "a request waits within the service"
-	Sequential  Bound = "only one request at a time reaches the databases"
-	Parallel    Bound = "a request sends several statements at once"
-	Multiplexed Bound = "requests share a connection"
-	Autocommit  Bound = "a commit cannot be a step of its own"
-	Timed       Bound = "a request polls, takes a lease or times out"
-	Background  Bound = "background work uses the same data"
-	Irregular   Bound = "the same order gives other statements or results"
-	Unchecked   Bound = "some orders could check nothing"
-	Unreadable  Bound = "the statements cannot be read"
-	TooLong     Bound = "the requests have too many statements"
-	TooMany     Bound = "there are more than --orders"
-	NoTime      Bound = "no time was left"
-	Aborted     Bound = "the cluster could not be reused"
+	Memory        Bound = "the service keeps state outside its databases"
+	Waiting       Bound = "a request waits within the service"
+	Sequential    Bound = "only one request at a time reaches the databases"
+	Parallel      Bound = "a request sends several statements at once"
+	Multiplexed   Bound = "requests share a connection"
+	Autocommit    Bound = "a commit cannot be a step of its own"
+	Timed         Bound = "a request polls, takes a lease or times out"
+	Background    Bound = "background work uses the same data"
+	NotRepeatable Bound = "the same order gives other statements or results"
+	Unchecked     Bound = "some orders could check nothing"
+	Unreadable    Bound = "the statements cannot be read"
+	TooLong       Bound = "the requests have too many statements"
+	TooMany       Bound = "there are more than --orders"
+	NoTime        Bound = "no time was left"
+	Aborted       Bound = "the cluster could not be reused"
 )
 
-// serial lets the latest request continue if it can.
-func serial(steps []Step, enabled []int) int {
+// pickSerially lets the latest request continue if it can.
+func pickSerially(steps []Step, enabled []int) int {
 	if len(steps) > 0 && slices.Contains(enabled, steps[len(steps)-1].Request) {
 		return steps[len(steps)-1].Request
 	}

@@ -66,20 +66,20 @@ func (w *walk) pick(steps []Step, enabled []int) int {
 	request := w.request
 	switch at := len(steps); {
 	case w.diverged || w.redundant:
-		return serial(steps, enabled)
+		return pickSerially(steps, enabled)
 	case at < w.depth:
 		request = w.path[at+1].step.Request
 	case at > w.depth:
 		awake := slices.DeleteFunc(slices.Clone(enabled), w.path[at].isAsleep)
 		if len(awake) > 0 {
-			return serial(steps, awake)
+			return pickSerially(steps, awake)
 		}
 		w.redundant = true
-		return serial(steps, enabled)
+		return pickSerially(steps, enabled)
 	}
 	if !slices.Contains(enabled, request) {
 		w.diverged = true
-		return serial(steps, enabled)
+		return pickSerially(steps, enabled)
 	}
 	return request
 }

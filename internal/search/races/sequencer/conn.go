@@ -21,19 +21,19 @@ import (
 // orders the service's statements by holding back their replies. An exchange is a statement, or several that were sent
 // together, until its reply is released. A footprint is the tables and columns that something reads or writes.
 type conn struct {
-	q      *Sequencer
+	seq    *Sequencer
 	id     uint64
 	server string
 	log    *dbwire.Log // nil for a stand-in
 
-	decoder  *dbwire.Connection
-	open     *dbwire.Transaction   // nil outside of a transaction of SQL
-	divided  *dbwire.Transaction   // the value of open at the latest call of divide
-	tx       footprint.Transaction // the locks and the snapshot of the open transaction
-	awaited  *dbwire.Statement     // the latest statement, until it has its reply
-	poll     *dbwire.Statement     // a periodic statement, which the idle service also sends, until its reply
-	polled   footprint.Footprint   // the footprint of poll
-	exchange *exchange             // the exchange whose replies are held; nil while replies pass
+	decoder       *dbwire.Connection
+	transaction   *dbwire.Transaction   // nil outside of a transaction of SQL
+	lastDividedTx *dbwire.Transaction   // the value of open at the latest call of divide
+	tx            footprint.Transaction // the locks and the snapshot of the open transaction
+	awaited       *dbwire.Statement     // the latest statement, until it has its reply
+	poll          *dbwire.Statement     // a periodic statement, which the idle service also sends, until its reply
+	polled        footprint.Footprint   // the footprint of poll
+	exchange      *exchange             // the exchange whose replies are held; nil while replies pass
 
 	translate func([]byte) []byte // rewrites replies after a statement was split from its commit; else nil
 	removed   uint64              // bytes that translate has removed, which the server still waits to see acknowledged
@@ -77,7 +77,7 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 		wasIdle, isStepEmpty := c.exchange == nil, q.isOrdering() && q.order.step().Footprint == nil
 		c.noteRequest(p.Frame)
 		if wasIdle && c.exchange != nil {
-			c.divide(p.Frame, send, isStepEmpty)
+			c.sendFirstPart(p.Frame, send, isStepEmpty)
 			return
 		}
 	case p.Kind == shm.FrameEnd, p.Kind == shm.FrameReset:
@@ -96,7 +96,7 @@ func (q *Sequencer) noteDial(p nodes.Packet) {
 		q.logs[p.Receiver] = &dbwire.Log{Database: p.Database, Isolation: defaultIsolation}
 	}
 	q.dials++
-	q.conns[p.Conn] = &conn{q: q, id: q.dials, server: p.Receiver, log: q.logs[p.Receiver]}
+	q.conns[p.Conn] = &conn{seq: q, id: q.dials, server: p.Receiver, log: q.logs[p.Receiver]}
 }
 
 // observedLog returns the server's log of decoded statements, after arranging that the next statements in it are passed
@@ -104,8 +104,8 @@ func (q *Sequencer) noteDial(p nodes.Packet) {
 func (c *conn) observedLog(at int64) *dbwire.Log {
 	c.log.Transactions = nil
 	c.log.Observe = func(decoder *dbwire.Connection, s *dbwire.Statement) {
-		c.q.undecoded = c.q.undecoded || s.Cause == dbwire.Undecoded
-		if c.q.catalog != nil {
+		c.seq.undecoded = c.seq.undecoded || s.Cause == dbwire.Undecoded
+		if c.seq.catalog != nil {
 			c.decoder = decoder
 			c.noteStatement(s, at)
 		}
@@ -114,21 +114,21 @@ func (c *conn) observedLog(at int64) *dbwire.Log {
 }
 
 func (c *conn) noteRequest(f network.Frame) {
-	if x := c.exchange; x != nil && x.step < len(c.q.order.Steps)-1 {
-		c.q.order.abandon(x, orders.Multiplexed, f.At)
+	if x := c.exchange; x != nil && x.step < len(c.seq.order.Steps)-1 {
+		c.seq.order.abandon(x, orders.Multiplexed, f.At)
 	} else if x != nil && x.rest != nil {
-		c.q.order.abandon(x, orders.Parallel, f.At)
+		c.seq.order.abandon(x, orders.Parallel, f.At)
 	}
 	if c.log != nil {
 		c.observedLog(f.At).Request(c.id, "", f.Data, time.Duration(f.At))
-	} else if line := requestLine.FindSubmatch(f.Data); line != nil && c.q.catalog != nil {
+	} else if line := requestLine.FindSubmatch(f.Data); line != nil && c.seq.catalog != nil {
 		mode := footprint.Write
 		if standin.IsSafe(string(line[1])) {
 			mode = footprint.Read
 		}
 		// A late statement comes between two orders. lateMayRace records that the order of such statements may matter.
-		c.q.lateMayRace = c.q.lateMayRace || !c.q.isOrdering() && !c.q.isSerial
-		c.touch(string(line[1]), footprint.Footprint{c.server: mode}, f.At)
+		c.seq.lateMayRace = c.seq.lateMayRace || !c.seq.isOrdering() && !c.seq.isSerial
+		c.addFootprint(string(line[1]), footprint.Footprint{c.server: mode}, f.At)
 	}
 }
 
@@ -145,50 +145,50 @@ func (c *conn) noteStatement(s *dbwire.Statement, at int64) {
 	var e footprint.Effect
 	if c.log.Database.SQL {
 		c.followTransaction(at)
-		e = c.q.catalog.Of(s)
+		e = c.seq.catalog.Of(s)
 		if c.isSQLite() {
-			e = c.q.catalog.OfSQLite(s)
+			e = c.seq.catalog.OfSQLite(s)
 		}
 	} else {
 		e = footprint.OfCommand(c.server, s)
 	}
-	if c.q.idle[shapeOf(s)] && len(c.tx.Held()) == 0 {
+	if c.seq.idle[shapeOf(s)] && len(c.tx.Held()) == 0 {
 		c.notePeriodic(s, e)
 		return
 	}
 	onlyInserts := e.Verb == "insert" && len(s.Read)+len(s.Changes) == 0 && !strings.Contains(e.String(), ",")
-	if len(e.Footprint) > 0 && !onlyInserts && !c.q.isOrdering() && !c.q.isSerial {
-		c.q.lateMayRace = true
+	if len(e.Footprint) > 0 && !onlyInserts && !c.seq.isOrdering() && !c.seq.isSerial {
+		c.seq.lateMayRace = true
 	}
 	touched := e.Footprint
 	if c.isSQLite() {
 		touched = c.tx.RunSQLite(e)
-	} else if c.open != nil {
-		touched = c.tx.Run(e, strings.Replace(c.open.Isolation, defaultIsolation, c.q.isolation, 1))
+	} else if c.transaction != nil {
+		touched = c.tx.Run(e, strings.Replace(c.transaction.Isolation, defaultIsolation, c.seq.isolation, 1))
 	}
-	isPipelined := c.exchange != nil && c.open != nil && len(touched) > 0
+	isPipelined := c.exchange != nil && c.transaction != nil && len(touched) > 0
 	c.awaited = s
-	c.touch(e.Verb, touched, at)
+	c.addFootprint(e.Verb, touched, at)
 	if c.exchange == nil {
 		return
 	}
 	c.exchange.writes = c.exchange.writes || e.Writes()
-	c.exchange.commitsAlone = e.IsSingleWrite() && c.open != nil && len(c.open.Statements) == 1
-	c.q.noteSent(c.exchange.request, s)
-	c.q.order.countRepetition(c.exchange.request, s.Text, maxSpins)
+	c.exchange.autocommits = e.IsSingleWrite() && c.transaction != nil && len(c.transaction.Statements) == 1
+	c.seq.noteSent(c.exchange.request, s)
+	c.seq.order.countRepetition(c.exchange.request, s.Text, maxSpins)
 	// A caveat is a reason to doubt that all orders are found. A lease is a lock that expires.
 	switch {
 	case isPipelined, e.IsScript:
-		c.q.order.step().Caveat = orders.Parallel
+		c.seq.order.step().Caveat = orders.Parallel
 	case e.Lease:
-		c.q.order.step().Caveat = orders.Timed
+		c.seq.order.step().Caveat = orders.Timed
 	}
 }
 
 // notePeriodic records a statement that the service also sends while it is idle. A poll of an SQL database counts only
 // if it finds rows, or if a request may have sent it.
 func (c *conn) notePeriodic(s *dbwire.Statement, e footprint.Effect) {
-	q := c.q
+	q := c.seq
 	if q.isOrdering() && e.Writes() {
 		q.order.Ambiguous = true // the write may or may not belong to a request
 	}
@@ -201,50 +201,50 @@ func (c *conn) notePeriodic(s *dbwire.Statement, e footprint.Effect) {
 
 // followTransaction notices when a transaction has ended, and when one has begun.
 func (c *conn) followTransaction(at int64) {
-	if c.decoder.Open == c.open {
+	if c.decoder.Open == c.transaction {
 		return
 	}
-	c.touch("commit", c.tx.Held(), at)
-	if x := c.exchange; x != nil && x.writes && c.open != nil && c.open.Committed && !c.isSQLite() {
-		c.q.order.Steps[x.step].Commit = orders.Undeferrable
+	c.addFootprint("commit", c.tx.Held(), at)
+	if x := c.exchange; x != nil && x.writes && c.transaction != nil && c.transaction.Committed && !c.isSQLite() {
+		c.seq.order.Steps[x.step].Commit = orders.Undeferrable
 	}
-	if c.open != nil && c.isSQLite() && c.q.isOrdering() {
-		c.q.order.released = at
+	if c.transaction != nil && c.isSQLite() && c.seq.isOrdering() {
+		c.seq.order.sqliteReleasedAt = at
 	}
-	c.open, c.tx = c.decoder.Open, footprint.Transaction{}
+	c.transaction, c.tx = c.decoder.Open, footprint.Transaction{}
 }
 
 func (c *conn) noteReply(f network.Frame) {
 	if c.log != nil {
 		c.observedLog(f.At).Reply(c.id, f.Data, time.Duration(f.At))
 	}
-	if c.open != nil {
+	if c.transaction != nil {
 		c.followTransaction(f.At)
 	}
 	if s := c.poll; s != nil && s.Done != 0 {
 		c.poll = nil
 		if s.Rows > 0 || s.Failed {
-			c.q.periodic = c.q.periodic.Plus(c.polled)
+			c.seq.periodic = c.seq.periodic.Plus(c.polled)
 		}
 	}
 	if s := c.awaited; s != nil && s.Done != 0 {
 		c.awaited = nil
 		if c.isSQLite() {
-			c.noteOutlasting(s, f.At)
+			c.noteKeptLocks(s, f.At)
 		}
-		c.touch("snapshot", c.tx.Continue(), f.At)
+		c.addFootprint("snapshot", c.tx.Continue(), f.At)
 		if s.Failed {
 			c.noteFailure(s, f.At)
 		}
 	}
 	if c.exchange != nil {
-		c.q.order.seen.Conflict = c.q.order.seen.Conflict || c.log != nil && c.log.Database.HasConflict(f.Data)
-		c.q.order.noteReply(c.exchange, c.awaited == nil, f.At)
+		c.seq.order.forDriver.Conflict = c.seq.order.forDriver.Conflict || c.log != nil && c.log.Database.HasConflict(f.Data)
+		c.seq.order.noteReply(c.exchange, c.awaited == nil, f.At)
 	}
 }
 
 func (c *conn) noteFailure(s *dbwire.Statement, at int64) {
-	c.touch("error", c.tx.Held(), at)
+	c.addFootprint("error", c.tx.Held(), at)
 	// After NOSCRIPT, the client sends the script's source. That happens in only one order, so it is not a step.
 	if c.exchange != nil && s.Cause == dbwire.NoScript {
 		c.exchange.release(at)
@@ -254,35 +254,35 @@ func (c *conn) noteFailure(s *dbwire.Statement, at int64) {
 // noteClose records that the client has closed the connection. The server then releases the client's locks.
 func (c *conn) noteClose(at int64) {
 	if c.exchange != nil {
-		c.q.order.abandon(c.exchange, orders.Timed, at)
+		c.seq.order.abandon(c.exchange, orders.Timed, at)
 	}
-	if c.q.isOrdering() && len(c.tx.Held()) > 0 {
-		c.q.order.touch(c.tx.Held(), at)
+	if c.seq.isOrdering() && len(c.tx.Held()) > 0 {
+		c.seq.order.touch(c.tx.Held(), at)
 	}
 }
 
-// touch adds a footprint to the current step. The sequencer then withholds the next reply on this connection.
-func (c *conn) touch(verb string, f footprint.Footprint, at int64) {
+// addFootprint adds a footprint to the current step. The sequencer then withholds the next reply on this connection.
+func (c *conn) addFootprint(verb string, f footprint.Footprint, at int64) {
 	switch {
-	case len(f) == 0, c.q.isSerial:
-	case !c.q.isOrdering():
-		c.q.late = c.q.late.Plus(f)
+	case len(f) == 0, c.seq.isSerial:
+	case !c.seq.isOrdering():
+		c.seq.late = c.seq.late.Plus(f)
 	default:
-		o := c.q.order
+		o := c.seq.order
 		if c.exchange == nil {
 			o.step().Label = cmp.Or(o.step().Label, verb+" "+f.String())
 			c.exchange = o.newExchange(c, at)
 		}
-		c.exchange.footprint, c.q.ordered = c.exchange.footprint.Plus(f), c.q.ordered.Plus(f)
+		c.exchange.footprint, c.seq.ordered = c.exchange.footprint.Plus(f), c.seq.ordered.Plus(f)
 		o.touch(f, at)
 	}
 }
 
 // mayBeBlocked reports whether the locks of another connection explain that a statement has no reply.
 func (c *conn) mayBeBlocked() bool {
-	for _, other := range c.q.conns {
+	for _, other := range c.seq.conns {
 		if other != c && other.server == c.server &&
-			(c.exchange.footprint.MayWaitFor(other.tx.Held()) || c.isSQLite() && other.open != nil) {
+			(c.exchange.footprint.MayWaitFor(other.tx.Held()) || c.isSQLite() && other.transaction != nil) {
 			return true
 		}
 	}

@@ -11,14 +11,14 @@ import (
 // the clock and its statement, and between the snapshot of a statement and its commit. Where the orders.Director asks
 // for it, each of these parts is therefore a step of its own.
 
-// divide takes the frame that begins the connection's exchange (one or more statements and their reply). It sends the
-// part that belongs to the current step, and leaves any other part to sendRest.
-func (c *conn) divide(f network.Frame, send func(network.Frame), isOnlyStatement bool) {
-	o, x := c.q.order, c.exchange
+// sendFirstPart takes the frame that begins the connection's exchange (one or more statements and their reply). It
+// sends the part that belongs to the current step, and leaves any other part to sendRest.
+func (c *conn) sendFirstPart(f network.Frame, send func(network.Frame), isOnlyStatement bool) {
+	o, x := c.seq.order, c.exchange
 	// The service reads the clock when a request or a transaction begins, and PostgreSQL does so at BEGIN.
-	readsClock := !x.request.began || c.open != nil && c.open != c.divided && len(c.open.Statements) > 1
-	x.request.began, c.divided = true, c.open
-	if !readsClock || !isOnlyStatement || x.request != o.running || !c.q.group.Director.OrdersClock() {
+	readsClock := !x.request.began || c.transaction != nil && c.transaction != c.lastDividedTx && len(c.transaction.Statements) > 1
+	x.request.began, c.lastDividedTx = true, c.transaction
+	if !readsClock || !isOnlyStatement || x.request != o.running || !c.seq.group.Director.OrdersClock() {
 		send(c.deferCommit(f, send, o.step()))
 		return
 	}
@@ -37,7 +37,7 @@ func (c *conn) divide(f network.Frame, send func(network.Frame), isOnlyStatement
 // of a transaction, that commit is left to sendRest.
 func (c *conn) deferCommit(f network.Frame, send func(network.Frame), step *orders.Step) network.Frame {
 	x := c.exchange
-	if !x.commitsAlone || c.log.Database.DeferCommit == nil {
+	if !x.autocommits || c.log.Database.DeferCommit == nil {
 		return f
 	}
 	d, ok := c.log.Database.DeferCommit(f.Data)
@@ -45,7 +45,7 @@ func (c *conn) deferCommit(f network.Frame, send func(network.Frame), step *orde
 		return f
 	}
 	x.writes, step.Commit = false, orders.Deferrable
-	if !c.q.group.Director.Defers(step.Label) {
+	if !c.seq.group.Director.Defers(step.Label) {
 		return f
 	}
 	commit := f

@@ -35,19 +35,19 @@ const (
 // order is one execution of the requests.
 type order struct {
 	orders.Trace
-	clock    *eventqueue.Queue
-	pick     orders.Picker
-	requests []*request
-	seen     control.Order // what the driver learns about the order at its end
-	delayed  time.Duration // the longest that the ordering has delayed an exchange
+	clock     *eventqueue.Queue
+	pick      orders.Picker
+	requests  []*request
+	forDriver control.Order // what the driver learns about the order at its end
+	delayed   time.Duration // the longest that the ordering has delayed an exchange
 
-	running  *request // the request of the latest step, until the step is complete
-	began    int64    // when that step began
-	latest   int64    // when something has last happened
-	released int64    // when a transaction of SQLite has last ended
-	timer    *eventqueue.Event
-	ended    bool
-	onEnd    func() // set when all requests have their responses
+	running          *request // the request of the latest step, until the step is complete
+	began            int64    // when that step began
+	latest           int64    // when something has last happened
+	sqliteReleasedAt int64    // when a transaction of SQLite has last ended
+	timer            *eventqueue.Event
+	ended            bool
+	onEnd            func() // set when all requests have their responses
 }
 
 // request is one of the HTTP requests whose statements are ordered. The driver is the test program that sends them.
@@ -63,17 +63,17 @@ type request struct {
 
 // exchange is a statement of a request, or several that were sent together, until their reply is released.
 type exchange struct {
-	conn         *conn
-	request      *request
-	step         int
-	delayed      int64 // how long the exchange has waited for steps
-	footprint    footprint.Footprint
-	writes       bool                              // the exchange writes or locks; false for a deferrable commit
-	commitsAlone bool                              // whether the exchange is a write outside of a transaction
-	rest         func(at int64, step *orders.Step) // sends the next part of a divided statement; see conn.divide
-	replied      bool                              // whether the server has finished the exchange
-	held         []network.Frame                   // the frames of the reply that the service has not been given yet
-	send         []func(network.Frame)             // sends the frame with the same index in held
+	conn        *conn
+	request     *request
+	step        int
+	delayed     int64 // how long the exchange has waited for steps
+	footprint   footprint.Footprint
+	writes      bool                              // the exchange writes or locks; false for a deferrable commit
+	autocommits bool                              // whether the exchange is a write outside of a transaction
+	rest        func(at int64, step *orders.Step) // sends the next part of a divided statement; see conn.sendFirstPart
+	replied     bool                              // whether the server has finished the exchange
+	held        []network.Frame                   // the frames of the reply that the service has not been given yet
+	send        []func(network.Frame)             // sends the frame with the same index in held
 }
 
 func (x *exchange) hasReply() bool { return x.replied }
@@ -124,8 +124,8 @@ func newOrder(clock *eventqueue.Queue, pick orders.Picker, requests int) *order 
 
 func (o *order) step() *orders.Step { return &o.Steps[len(o.Steps)-1] }
 
-// bound records a reason why some orders may not be run, unless a reason is already recorded.
-func (o *order) bound(b orders.Bound) { o.Bound = cmp.Or(o.Bound, b) }
+// noteIncomplete records a reason why some orders may not be run, unless a reason is already recorded.
+func (o *order) noteIncomplete(b orders.Bound) { o.Bound = cmp.Or(o.Bound, b) }
 
 // touch adds f, the data that a statement reads or writes, to the footprint of the latest step.
 func (o *order) touch(f footprint.Footprint, at int64) {
@@ -139,7 +139,7 @@ func (o *order) newExchange(c *conn, at int64) *exchange {
 	if silent := slices.IndexFunc(o.requests, (*request).isSilent); silent >= 0 && !r.isSilent() {
 		r = o.requests[silent]
 	} else if r.isBusy() || o.running == nil {
-		o.bound(orders.Parallel)
+		o.noteIncomplete(orders.Parallel)
 	}
 	if at-o.began > linger {
 		o.countRepetition(r, o.step().Label, maxPolls)
@@ -158,7 +158,7 @@ func (o *order) countRepetition(r *request, statement string, limit int) {
 	r.repeated[statement]++
 	if r.repeated[statement] > limit {
 		r.polling = true
-		o.bound(orders.Timed)
+		o.noteIncomplete(orders.Timed)
 	}
 }
 
@@ -176,7 +176,7 @@ func (o *order) noteReply(x *exchange, isLast bool, at int64) {
 // abandon lets a reply pass out of turn.
 func (o *order) abandon(x *exchange, why orders.Bound, at int64) {
 	x.release(at)
-	o.bound(why)
+	o.noteIncomplete(why)
 	o.noteEvent(at)
 }
 
@@ -226,7 +226,7 @@ func (o *order) advance() {
 		o.noteEvent(o.clock.Now)
 	case o.onEnd != nil: // Without all responses, a timer has yet to fire, such as the deadlock timer.
 		if o.isOtherBusy(nil) {
-			o.bound(orders.Background)
+			o.noteIncomplete(orders.Background)
 		}
 		o.end()
 	}
@@ -257,10 +257,10 @@ func (o *order) completeStep() {
 		}
 	}
 	if took > 2*linger && o.isOtherBusy(r) {
-		o.seen.Slept += time.Duration(took)
+		o.forDriver.Slept += time.Duration(took)
 	}
 	if took >= maxSleep {
-		o.bound(orders.Waiting)
+		o.noteIncomplete(orders.Waiting)
 	}
 	for _, x := range r.exchanges {
 		if x.isBlockedInSQLite() {

@@ -100,7 +100,7 @@ func (q *Sequencer) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 			q.order = newOrder(clock, pick, q.group.Requests)
 			// Settles makes the driver, the program that sends the requests, wait until the data stops changing before
 			// it reads the data.
-			q.order.seen.Settles = isLast
+			q.order.forDriver.Settles = isLast
 		}
 		respond(control.Reply{Absent: pick == nil})
 	case control.AwaitTurn:
@@ -112,8 +112,8 @@ func (q *Sequencer) Serve(clock *eventqueue.Queue, r control.Request, respond fu
 		respond(control.Reply{})
 	case control.EndOrder:
 		q.order.whenEnded(func() {
-			q.order.seen.Settles = q.order.seen.Settles || q.late.Writes() || q.hasBackgroundWork()
-			respond(control.Reply{Order: q.order.seen, Delayed: q.order.delayed})
+			q.order.forDriver.Settles = q.order.forDriver.Settles || q.late.Writes() || q.hasBackgroundWork()
+			respond(control.Reply{Order: q.order.forDriver, Delayed: q.order.delayed})
 		})
 	case control.JudgeOrder:
 		// A Bound is the reason why some orders may not have been run.

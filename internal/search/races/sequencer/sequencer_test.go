@@ -102,7 +102,7 @@ func TestAStatementAfterASleepOrAResponseIsOrdered(t *testing.T) {
 		func(w *world, i int, respond func()) { respond(); w.run(i, "GET k;SET k 1", func() {}) },
 	} {
 		s := searchOf(handle)
-		require.Empty(t, s.Bound()) // A bound is a reason why some orders may not have been run.
+		require.Empty(t, s.WhyIncomplete()) // A bound is a reason why some orders may not have been run.
 		require.Equal(t, 4, s.Distinct())
 	}
 }
@@ -121,7 +121,7 @@ func TestARequestThatReadsTheClockFirstMayWriteLast(t *testing.T) {
 				w.send(shm.FrameData, i, "redis", "app", "+OK", respond)
 			})
 		})
-		require.Empty(t, s.Bound())
+		require.Empty(t, s.WhyIncomplete())
 		require.Equal(t, want, s.Distinct())
 		require.Equal(t, storesTime, seen["clock0clock1write1write0"])
 	}
@@ -144,7 +144,7 @@ func TestStatementsThatCannotBeOrderedMarkTheSearchIncomplete(t *testing.T) {
 			w.run(i, "SET k 1", respond)
 		}},
 	} {
-		require.Equal(t, test.want, searchOf(test.handle).Bound())
+		require.Equal(t, test.want, searchOf(test.handle).WhyIncomplete())
 	}
 }
 
@@ -153,8 +153,8 @@ func TestStatementsThatCannotBeOrderedMarkTheSearchIncomplete(t *testing.T) {
 func TestAMissingExpectedWriteMarksTheSearchAsAffectedByClusterReuse(t *testing.T) {
 	handle := func(w *world, i int, respond func()) { w.run(i, []string{"SET k 1", "DEL k"}[i], respond) }
 	set, del := []dbwire.Statement{{Text: "SET other 2"}}, []dbwire.Statement{{Text: "DEL k"}}
-	require.Empty(t, searchOf(handle, set, del).Bound())
+	require.Empty(t, searchOf(handle, set, del).WhyIncomplete())
 	s := searchOf(handle, set, set)
-	require.Equal(t, orders.Memory, s.Bound(), "the second request does not send its expected SET")
+	require.Equal(t, orders.Memory, s.WhyIncomplete(), "the second request does not send its expected SET")
 	require.True(t, s.Tainted)
 }

@@ -17,12 +17,12 @@ const maxBusySleep = int64(110 * time.Millisecond)
 
 func (c *conn) isSQLite() bool { return c.log != nil && c.log.Database.InProcess }
 
-// noteOutlasting records that an SQLite statement has ended while its transaction or its cursor stays open. The locks
+// noteKeptLocks records that an SQLite statement has ended while its transaction or its cursor stays open. The locks
 // that it keeps are added to the footprint of the current step: the data that the step reads, writes or locks.
-func (c *conn) noteOutlasting(s *dbwire.Statement, at int64) {
-	if c.open != nil {
+func (c *conn) noteKeptLocks(s *dbwire.Statement, at int64) {
+	if c.transaction != nil {
 		// Outlast returns the footprint of the kept locks. InBlock says that the transaction began with BEGIN.
-		c.touch("snapshot", c.tx.Outlast(s.Failed, c.decoder.InBlock), at)
+		c.addFootprint("snapshot", c.tx.Outlast(s.Failed, c.decoder.InBlock), at)
 	}
 }
 
@@ -44,8 +44,8 @@ func (o *order) endOfRetries() int64 {
 		return slices.ContainsFunc(r.exchanges, func(x *exchange) bool {
 			return x.isBlockedInSQLite() && x.step < len(o.Steps)-1
 		})
-	}) && o.released >= o.began {
-		return o.released + maxBusySleep
+	}) && o.sqliteReleasedAt >= o.began {
+		return o.sqliteReleasedAt + maxBusySleep
 	}
 	return 0
 }

@@ -82,7 +82,7 @@ func isUnneeded(path string, info fs.FileInfo) bool {
 		return strings.HasSuffix(name, ".go") || info.Size() > maxUnnamedFile
 	}
 	return strings.HasPrefix(name, ".") || slices.Contains([]string{"node_modules", "vendor", "testdata"}, name) ||
-		shards.IsFolder(path)
+		shards.IsShardFolder(path)
 }
 
 // ProgramFolder returns the absolute path of the main package of the service, or of another node. It is empty for an

@@ -90,12 +90,12 @@ func (r Result) String() string {
 
 // Run bisects in a temporary work tree, which it removes. The user's work tree is not changed.
 func (b Bisection) Run(ctx context.Context) (result Result, err error) {
-	good, badGood := here.resolve(ctx, b.Good)
-	bad, badBad := here.resolve(ctx, b.Bad)
+	good, badGood := userTree.resolve(ctx, b.Good)
+	bad, badBad := userTree.resolve(ctx, b.Bad)
 	if err := errors.Join(badGood, badBad); err != nil {
 		return Result{}, exitcode.With(exitcode.Usage, err)
 	}
-	if good == bad || !here.isAncestor(ctx, good, bad) {
+	if good == bad || !userTree.isAncestor(ctx, good, bad) {
 		return Result{}, exitcode.With(exitcode.Usage, fmt.Errorf("%s must be an ancestor of %s", b.Good, b.Bad))
 	}
 	err = inWorkTree(ctx, bad, func(folder, prefix string) error {

@@ -11,13 +11,13 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/group"
 )
 
-// here is the work tree of the user.
-const here = tree(".")
+// userTree is the work tree of the user.
+const userTree = tree(".")
 
 // inWorkTree checks out a commit into the subfolder treeFolder of a temporary folder, calls do, and removes both
 // folders. do gets the temporary folder, and as prefix the path of the working directory within the user's work tree.
 func inWorkTree(ctx context.Context, commit string, do func(folder, prefix string) error) (err error) {
-	prefix, err := here.git(ctx, "rev-parse", "--show-prefix")
+	prefix, err := userTree.git(ctx, "rev-parse", "--show-prefix")
 	if err != nil {
 		return err
 	}
@@ -27,13 +27,13 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 	}
 	defer scratch.Remove(folder)
 	checkout := filepath.Join(folder, treeFolder)
-	if _, err := here.git(ctx, "worktree", "add", "--detach", checkout, commit); err != nil {
+	if _, err := userTree.git(ctx, "worktree", "add", "--detach", checkout, commit); err != nil {
 		return err
 	}
 	defer func() {
 		// git would delete files across mount points, so scratch removes the checkout, and git then only forgets it.
 		if scratch.Remove(checkout) == nil {
-			_, removeErr := here.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
+			_, removeErr := userTree.git(context.WithoutCancel(ctx), "worktree", "remove", "--force", checkout)
 			err = errors.Join(err, removeErr)
 		}
 	}()
@@ -43,7 +43,7 @@ func inWorkTree(ctx context.Context, commit string, do func(folder, prefix strin
 // AtCommit checks out the named commit temporarily, and calls do with the working directory changed to the same place
 // in that checkout. The argument of do is an empty scratch folder outside the checkout.
 func AtCommit(ctx context.Context, name string, do func(scratchFolder string) error) error {
-	commit, err := here.resolve(ctx, name)
+	commit, err := userTree.resolve(ctx, name)
 	if err != nil {
 		return exitcode.With(exitcode.Usage, err)
 	}

@@ -18,8 +18,8 @@ import (
 type Host struct {
 	T testing.TB
 
-	faulted bool
-	idle    *session // the Reader's session between two reads; nil after a fault
+	faulted     bool
+	idleSession *session // the Reader's session between two reads; nil after a fault
 }
 
 // Do asks for an action, and waits until it has taken effect. An error ends the test.
@@ -68,8 +68,8 @@ func (h *Host) note(action control.Action) {
 
 //go:norace
 func (h *Host) closeIdle() {
-	if idle := h.idle; idle != nil {
-		h.idle = nil
+	if idle := h.idleSession; idle != nil {
+		h.idleSession = nil
 		idle.Close()
 	}
 }

@@ -73,7 +73,7 @@ func parseMySQLCatalog(own string, tables, columns, foreignKeys [][]string) mysq
 	for _, row := range columns {
 		id := columnID{nameOf(row), row[2]}
 		columnsOf[id.table] = append(columnsOf[id.table],
-			equivalence.Column{Name: id.name, Key: row[3] == "PRI", Sequence: sequences[origin(references, id)]})
+			equivalence.Column{Name: id.name, Key: row[3] == "PRI", Sequence: sequences[referencedColumn(references, id)]})
 	}
 	catalog := mysqlCatalog{sources: map[string]string{}}
 	for _, row := range tables {
@@ -156,7 +156,7 @@ func (m mysqlDialect) readTables(r *Reader, state *equivalence.State) {
 	tables := withoutIgnored(catalog.tables, r.ignored)
 	sql := "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT"
 	for _, t := range tables {
-		sql += ";" + measureMySQL(t, catalog.sources[t.name])
+		sql += ";" + mySQLChecksumQuery(t, catalog.sources[t.name])
 	}
 	isFirst := r.before.Tables == nil
 	if isFirst {
@@ -166,19 +166,19 @@ func (m mysqlDialect) readTables(r *Reader, state *equivalence.State) {
 		t, row := tables[i], result.Values[0]
 		count, checksum := row[0], row[2]
 		t.bytes = number(row[1])
-		if !r.measured && t.bytes > maxSmallTable {
-			r.unread = append(r.unread, t.name)
+		if !r.sizesKnown && t.bytes > maxSmallTable {
+			r.skippedTables = append(r.skippedTables, t.name)
 		}
 		if isFirst {
 			r.checksums[t.name] = checksum
 		}
-		if slices.Contains(r.unread, t.name) {
+		if slices.Contains(r.skippedTables, t.name) {
 			state.Tables[t.name] = summaryOf(count, checksum != r.checksums[t.name])
 		} else {
 			state.Tables[t.name] = t.table(m.readRows(r, t, catalog.sources[t.name], number(count)))
 		}
 	}
-	r.measured = true
+	r.sizesKnown = true
 	r.query("COMMIT")
 }
 
@@ -197,9 +197,9 @@ func mysqlValues(t relation) (values []string) {
 	return values
 }
 
-// measureMySQL returns the query for a table's number of rows, their bytes and a checksum. The server's own statistics
-// lag behind.
-func measureMySQL(t relation, source string) string {
+// mySQLChecksumQuery returns the query for a table's number of rows, their bytes and a checksum. The server's own
+// statistics lag behind.
+func mySQLChecksumQuery(t relation, source string) string {
 	var sizes, checksums []string
 	for _, value := range mysqlValues(t) {
 		sizes = append(sizes, "IFNULL(LENGTH("+value+"), 0) + 4")

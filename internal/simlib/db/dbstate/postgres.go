@@ -60,7 +60,7 @@ func parseSnapshot(result dbwire.Rows) (latest int64, hasOpen bool) {
 // was open at the last read, because the commit of that transaction would not change the ID.
 func (r *Reader) latestTransaction() int64 {
 	r.host.T.Helper()
-	if r.wasOpen {
+	if r.hadOpenTransaction {
 		return -1
 	}
 	latest, _ := parseSnapshot(r.query(selectSnapshot)[0])
@@ -120,20 +120,20 @@ func (postgresDialect) readTables(r *Reader, state *equivalence.State) {
 		}
 	}
 	state.Sequences = parseSequences(classes, results[5].Values)
-	state.Sequences[transactionIDs], r.wasOpen = parseSnapshot(results[0])
+	state.Sequences[transactionIDs], r.hadOpenTransaction = parseSnapshot(results[0])
 	relations := parseTables(classes, results[2].Values, results[3].Values, results[4].Values)
 	relations = withoutIgnored(relations, r.ignored)
 	for _, t := range relations {
-		if !r.measured && t.bytes > maxSmallTable {
-			r.unread = append(r.unread, t.name)
+		if !r.sizesKnown && t.bytes > maxSmallTable {
+			r.skippedTables = append(r.skippedTables, t.name)
 		}
 	}
-	r.measured = true
+	r.sizesKnown = true
 	var sql strings.Builder
 	var asked []relation
 	for _, t := range relations {
 		switch {
-		case slices.Contains(r.unread, t.name):
+		case slices.Contains(r.skippedTables, t.name):
 			sql.WriteString(t.countRows(r.before.Sequences))
 			t.columns = []equivalence.Column{{Name: "the number of rows"}, {Name: "the number of changed rows"}}
 		case t.bytes > maxSmallTable:
@@ -279,7 +279,7 @@ func parseTables(classes, attributes, defaults, constraints [][]string) []relati
 	for _, row := range attributes {
 		id := columnID{row[0], row[1]}
 		columns[id.table] = append(columns[id.table],
-			equivalence.Column{Name: row[2], Key: keys[id], Sequence: sources[origin(references, id)]})
+			equivalence.Column{Name: row[2], Key: keys[id], Sequence: sources[referencedColumn(references, id)]})
 	}
 	var relations []relation
 	for _, row := range classes {

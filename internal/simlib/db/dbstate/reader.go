@@ -53,19 +53,19 @@ func (s *session) works() bool {
 // table, the check begins again and reads that table.
 type Reader struct {
 	host *Host
-	// unread has the large tables that no request has changed so far. The first read of a state finds them.
-	unread   []string
-	measured bool     // the large tables have been identified
-	saves    int      // saves counts the calls of Save. The saved copies live in the session, which must stay open.
-	called   []string // the fakes of external hosts that have been called; each is reported once
+	// skippedTables has the large tables that no request has changed so far. The first read of a state finds them.
+	skippedTables []string
+	sizesKnown    bool     // the large tables have been identified
+	saves         int      // saves counts the calls of Save. The saved copies live in the session, which must stay open.
+	called        []string // the fakes of external hosts that have been called; each is reported once
 
 	// The other fields belong to the current cluster.
-	Service Service
-	db      dialect
-	session *session
-	ignored nameFilter
-	before  equivalence.State
-	wasOpen bool // wasOpen says that a transaction that has written was open at the last read.
+	Service            Service
+	db                 dialect
+	session            *session
+	ignored            nameFilter
+	before             equivalence.State
+	hadOpenTransaction bool // hadOpenTransaction says that a transaction that has written was open at the last read.
 	// checksums has the checksum of each table of MySQL or SQLite, from before the requests.
 	checksums map[string]string
 }
@@ -74,10 +74,10 @@ type Reader struct {
 func NewReader(host *Host) *Reader { return &Reader{host: host} }
 
 // Unread returns the tables that are only counted.
-func (r *Reader) Unread() []string { return r.unread }
+func (r *Reader) Unread() []string { return r.skippedTables }
 
 // SetUnread takes over the result of Unread from another run.
-func (r *Reader) SetUnread(tables []string) { r.unread, r.measured = tables, true }
+func (r *Reader) SetUnread(tables []string) { r.skippedTables, r.sizesKnown = tables, true }
 
 // ErrUnreadTable says that requests have changed a table whose earlier content was not read.
 var ErrUnreadTable = errors.New("a large table has changed")
@@ -106,7 +106,7 @@ func (r *Reader) Begin(s Service, shift bool) equivalence.State {
 	// Unless a fault has been injected, the session stays open for the next read: connecting to PostgreSQL costs a
 	// tenth of a run's time.
 	if !r.host.faulted && r.db.hasSpareConnection(r) {
-		r.host.idle = r.session
+		r.host.idleSession = r.session
 	} else {
 		r.session.Close()
 	}
@@ -116,8 +116,8 @@ func (r *Reader) Begin(s Service, shift bool) equivalence.State {
 // connect reuses the idle session, or else opens a new session.
 func (r *Reader) connect() {
 	r.host.T.Helper()
-	if idle := r.host.idle; idle != nil && idle.works() {
-		r.session, r.host.idle = idle, nil
+	if idle := r.host.idleSession; idle != nil && idle.works() {
+		r.session, r.host.idleSession = idle, nil
 		return
 	}
 	r.host.closeIdle()
@@ -140,12 +140,12 @@ func (r *Reader) ShiftSequences() { r.db.shiftSequences(r) }
 // KeepSession opens a session that later reads use, too.
 func (r *Reader) KeepSession() {
 	r.connect()
-	r.host.idle = r.session
+	r.host.idleSession = r.session
 }
 
 func (r *Reader) disconnect() {
 	if r.saves > 0 {
-		r.host.idle = r.session
+		r.host.idleSession = r.session
 	} else {
 		r.session.Close()
 	}
@@ -161,7 +161,7 @@ func (r *Reader) ReadAtRest(quiet time.Duration) (state equivalence.State, restl
 	state = r.read(nil)
 	for range maxPeriods {
 		earlier := state
-		r.host.idle = r.session
+		r.host.idleSession = r.session
 		time.Sleep(quiet)
 		r.connect()
 		state = r.read(&earlier)
@@ -170,7 +170,7 @@ func (r *Reader) ReadAtRest(quiet time.Duration) (state equivalence.State, restl
 			break
 		}
 	}
-	if pattern := r.Unmatched(); pattern != "" {
+	if pattern := r.UnmatchedIgnore(); pattern != "" {
 		r.host.T.Fatalf("cluster: Ignore(%q) matches no table or column of %s", pattern, r.Service.SQL.Node)
 	}
 	return state, restless
@@ -187,14 +187,14 @@ func (r *Reader) Watch(state equivalence.State, d time.Duration) []string {
 
 // NoteChanges returns ErrUnreadTable if a run has changed tables that were only counted. They are read from now on.
 func (r *Reader) NoteChanges(run equivalence.Run) error {
-	if len(r.unread) == 0 {
+	if len(r.skippedTables) == 0 {
 		return nil
 	}
-	changed, count := equivalence.Changed(run.Before, run.After), len(r.unread)
-	r.unread = slices.DeleteFunc(slices.Clone(r.unread), func(name string) bool {
+	changed, count := equivalence.Changed(run.Before, run.After), len(r.skippedTables)
+	r.skippedTables = slices.DeleteFunc(slices.Clone(r.skippedTables), func(name string) bool {
 		return slices.Contains(changed, name)
 	})
-	if len(r.unread) < count {
+	if len(r.skippedTables) < count {
 		return ErrUnreadTable
 	}
 	return nil
@@ -239,8 +239,8 @@ func (r *Reader) requireComparable(t relation) {
 	}
 }
 
-// origin follows the chain of foreign keys from a column, and returns the referenced column at its end.
-func origin[Column comparable](references map[Column]Column, column Column) Column {
+// referencedColumn follows the chain of foreign keys from a column, and returns the referenced column at its end.
+func referencedColumn[Column comparable](references map[Column]Column, column Column) Column {
 	for range len(references) { // Foreign keys may form a cycle.
 		target, ok := references[column]
 		if !ok {

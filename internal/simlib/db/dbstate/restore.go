@@ -85,7 +85,7 @@ func (r *Reader) copies() string { return fmt.Sprint("windtunnel_saved", r.saves
 // r.unread: if a request changes such a table, the whole check restarts.
 func (r *Reader) saveParts(parts []savedPart) (restore func() error) {
 	d := &savedParts{Reader: r}
-	d.parts = slices.DeleteFunc(parts, func(p savedPart) bool { return slices.Contains(r.unread, p.name) })
+	d.parts = slices.DeleteFunc(parts, func(p savedPart) bool { return slices.Contains(r.skippedTables, p.name) })
 	d.checksums = d.readChecksums("")
 	for i, checksum := range d.checksums {
 		if p := d.parts[i]; p.save != "" && checksum[0] != "0" {
@@ -195,7 +195,7 @@ func (m mysqlDialect) save(r *Reader) (restore func() error) {
 		source := catalog.sources[t.name]
 		list := strings.Join(columns[source], ", ")
 		parts = append(parts, savedPart{
-			name: t.name, checksum: measureMySQL(t, source), reset: "DELETE FROM " + source,
+			name: t.name, checksum: mySQLChecksumQuery(t, source), reset: "DELETE FROM " + source,
 			save: fmt.Sprintf("CREATE TEMPORARY TABLE %s_%d SELECT %s FROM %s", copies, i, list, source),
 			fill: fmt.Sprintf("INSERT INTO %s (%s) SELECT * FROM %s_%d", source, list, copies, i),
 		})

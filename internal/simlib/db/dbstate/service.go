@@ -41,9 +41,9 @@ type Server struct {
 
 func (s Server) address(port int) string { return net.JoinHostPort(s.Node, strconv.Itoa(port)) }
 
-// SurvivingCrashes returns the value of Service.Disturbed for the nodes of a cluster. It spares a Redis that does not
+// CrashSafeNodes returns the value of Service.Disturbed for the nodes of a cluster. It spares a Redis that does not
 // sync each write: the keys that a crash takes from it are no fault of the service.
-func SurvivingCrashes(nodes []string, redisServers []Server) []string {
+func CrashSafeNodes(nodes []string, redisServers []Server) []string {
 	surviving := slices.DeleteFunc(slices.Clone(nodes), func(name string) bool {
 		return slices.ContainsFunc(redisServers, func(s Server) bool {
 			args := strings.Join(s.Args, " ")
@@ -82,8 +82,8 @@ func (f nameFilter) matches(name string) (found bool) {
 	return found
 }
 
-// Unmatched returns an ignored pattern that has matched no table or column so far, or "".
-func (r *Reader) Unmatched() string {
+// UnmatchedIgnore returns an ignored pattern that has matched no table or column so far, or "".
+func (r *Reader) UnmatchedIgnore() string {
 	if i := slices.Index(r.ignored.used, false); i >= 0 {
 		return r.ignored.patterns[i]
 	}

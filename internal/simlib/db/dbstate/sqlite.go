@@ -29,7 +29,7 @@ func (h *Host) ReadSQLite(node string, maxBytes int, omitted []string) (content 
 }
 
 func (sqliteDialect) read(r *Reader, maxBytes int) sqlite.Content {
-	content, err := r.host.ReadSQLite(r.Service.SQL.Node, maxBytes, r.unread)
+	content, err := r.host.ReadSQLite(r.Service.SQL.Node, maxBytes, r.skippedTables)
 	if err != nil {
 		r.host.T.Fatalf("cluster: read %v", err)
 	}
@@ -40,11 +40,11 @@ func (d sqliteDialect) catalog(r *Reader) *control.Catalog {
 	return &control.Catalog{Definitions: d.read(r, 0).Definitions}
 }
 
-// readTables adds all tables to state. A table that the first read finds large (Reader.unread) is represented only by
-// its number of rows, and by whether its checksum has changed.
+// readTables adds all tables to state. A table that the first read finds large (Reader.skippedTables) is represented
+// only by its number of rows, and by whether its checksum has changed.
 func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 	maxBytes, isFirst := maxTable, r.before.Tables == nil
-	if !r.measured { // the large tables are not identified yet
+	if !r.sizesKnown { // the large tables are not identified yet
 		maxBytes = maxSmallTable
 	}
 	if isFirst {
@@ -59,8 +59,8 @@ func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 	for _, t := range content.Tables {
 		whole := relation{name: t.Name, bytes: t.Bytes, columns: slices.Clone(t.Columns)}
 		compared := withoutIgnored([]relation{whole}, r.ignored)
-		if !r.measured && t.Bytes > maxSmallTable {
-			r.unread = append(r.unread, t.Name)
+		if !r.sizesKnown && t.Bytes > maxSmallTable {
+			r.skippedTables = append(r.skippedTables, t.Name)
 		}
 		checksum := strconv.Itoa(int(t.Checksum))
 		if isFirst {
@@ -68,14 +68,14 @@ func (d sqliteDialect) readTables(r *Reader, state *equivalence.State) {
 		}
 		switch {
 		case compared == nil:
-		case slices.Contains(r.unread, t.Name):
+		case slices.Contains(r.skippedTables, t.Name):
 			state.Tables[t.Name] = summaryOf(strconv.FormatInt(t.Count, 10), checksum != r.checksums[t.Name])
 		default:
 			r.requireComparable(compared[0])
 			state.Tables[t.Name] = withColumns(t.Table, compared[0].columns)
 		}
 	}
-	state.Sequences, r.measured = content.Sequences, true
+	state.Sequences, r.sizesKnown = content.Sequences, true
 }
 
 // withColumns returns a table with some of its columns, and with binary values as text.

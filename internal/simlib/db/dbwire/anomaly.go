@@ -96,8 +96,8 @@ func (t *Transaction) Covers(from, until time.Duration) bool {
 	return t.Statements[0].At <= until && (t.Last().Done == 0 || t.Last().Done >= from)
 }
 
-// sees estimates the time of the snapshot that a statement has read.
-func (t *Transaction) sees(s *Statement) time.Duration {
+// snapshotTime estimates the time of the snapshot that a statement has read.
+func (t *Transaction) snapshotTime(s *Statement) time.Duration {
 	if t.Database.SnapshotAtFirstRead { // Only plain reads use the snapshot. Other statements see the latest data.
 		isPlain := func(s *Statement) bool { return len(s.Read) > 0 && len(s.Written) == 0 && !s.Locks }
 		if first := slices.IndexFunc(t.Statements, isPlain); t.Isolation == RepeatableRead && isPlain(s) {
@@ -193,7 +193,7 @@ func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
 			continue
 		}
 		for _, other := range near {
-			between := other.Committed && other.Last().Done > reader.sees(read) && other.Last().Done <= write.Done
+			between := other.Committed && other.Last().Done > reader.snapshotTime(read) && other.Last().Done <= write.Done
 			overwritten := slices.IndexFunc(other.Statements, func(s *Statement) bool {
 				return s.Rows > 0 && s.Conflicts(write.Access) && overlap(s.Changes, write.Overwrites)
 			})

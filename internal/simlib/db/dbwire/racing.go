@@ -18,7 +18,7 @@ func RacingPair(all []*Transaction, a Anomaly, words []string) (pair []*Statemen
 			})
 			anyPair(t, other, func(s, w *Statement) bool {
 				deadlocks := s.Cause == Deadlocked && w.At <= s.Done && s.Done <= w.Done
-				misses := other.Committed && s.dependsOn(w) && t.sees(s) < other.Last().Done
+				misses := other.Committed && s.dependsOn(w) && t.snapshotTime(s) < other.Last().Done
 				reasons := []bool{deadlocks, misses, inAnomaly, overlap(w.Written, words), continues}
 				if (deadlocks || misses || len(w.Written) > 0 && s.Conflicts(w.Access)) && !outranks(highest, reasons) {
 					pair, highest = []*Statement{s, w}, reasons

@@ -11,10 +11,10 @@ type Finding int
 
 // The findings. NoEffect and all later findings are not bugs of the service: they say why nothing could be checked.
 const (
-	Equivalent  Finding = iota
-	NoOrder             // No serial order has these tables and responses.
-	ServerError         // A request has a server error that it has in no serial order.
-	NoRecovery          // A request still fails after the faults have ended, although it works without faults.
+	Equivalent    Finding = iota
+	NoSerialOrder         // No serial order has these tables and responses.
+	ServerError           // A request has a server error that it has in no serial order.
+	NoRecovery            // A request still fails after the faults have ended, although it works without faults.
 
 	NoEffect      // The requests change no table.
 	NeverWorks    // A request fails in every order.
@@ -30,11 +30,11 @@ type Verdict struct {
 	Finding Finding
 	// Request is the index of the request that a ServerError, NoRecovery or NeverWorks is about.
 	Request int
-	// Mismatches has, for NoOrder, the orders that were tried, the closest first. For UnequalStarts and Unstable, it
-	// has the single order that shows the problem.
+	// Mismatches has, for NoSerialOrder, the orders that were tried, the closest first. For UnequalStarts and Unstable,
+	// it has the single order that shows the problem.
 	Mismatches []Mismatch
 	Responses  []Response // Responses come from a serial run, for NoEffect and NeverWorks.
-	// SerialResponses has the responses of each order that was tried, for NoOrder.
+	// SerialResponses has the responses of each order that was tried, for NoSerialOrder.
 	SerialResponses [][]Response
 	Tables          []string // Tables is set for Restless and SkippedRows.
 	// Uncompared says that an Equivalent run has checked no write: the requests change only these random columns.
@@ -62,7 +62,7 @@ func (v Verdict) DiffersIn(isWanted func(table string) bool) bool {
 
 // OnlyResponses reports whether some serial order has the tables of the run, and differs in its responses alone.
 func (v Verdict) OnlyResponses() bool {
-	return v.Finding == NoOrder && !v.DiffersIn(func(table string) bool { return table != "" })
+	return v.Finding == NoSerialOrder && !v.DiffersIn(func(table string) bool { return table != "" })
 }
 
 // Mismatch says how a run differs from one serial order.
@@ -118,7 +118,7 @@ type serialOrder struct {
 func (c *Check) Concurrent(run Run, ended []int) (Verdict, error) {
 	orders := Permutations(ended)
 	v := c.explain(run, WithoutFailed(orders, func(i int) bool { return !run.Responses[i].comparable() }))
-	if v.Finding == NoOrder {
+	if v.Finding == NoSerialOrder {
 		v = c.withoutRefused(run, orders, v)
 	}
 	if v.Finding == Equivalent {
@@ -164,11 +164,11 @@ func (c *Check) Retried(run Run) (Verdict, error) {
 	serial := c.serial(order).run.Responses
 	for i, response := range serial {
 		// A request that works alone may be refused because of an earlier request, as a second withdrawal is.
-		if response.uncertain() || response.Outcome != Responded && c.outcome([]int{i}, i) != Responded {
+		if response.hasUnknownEffect() || response.Outcome != Responded && c.outcome([]int{i}, i) != Responded {
 			return Verdict{Finding: NeverWorks, Request: i, Responses: serial}, c.err
 		}
 	}
-	if i := slices.IndexFunc(responses, Response.uncertain); i >= 0 {
+	if i := slices.IndexFunc(responses, Response.hasUnknownEffect); i >= 0 {
 		return Verdict{Finding: NoRecovery, Request: i}, c.err
 	}
 	v := c.explain(run, [][]int{order})
@@ -193,7 +193,7 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 	if slices.ContainsFunc(orders, func(order []int) bool { return c.matchesWithTime(run, c.serial(order)) }) {
 		return Verdict{}
 	}
-	v := Verdict{Finding: NoOrder}
+	v := Verdict{Finding: NoSerialOrder}
 	for _, order := range orders {
 		s := c.serial(order)
 		comparison := s.Compare(run)
@@ -214,7 +214,7 @@ func (c *Check) explain(run Run, orders [][]int) Verdict {
 func (c *Check) matches(run Run, s *serialOrder, plainRuns int) bool {
 	for c.err == nil && !c.isEqual(run, s) {
 		switch {
-		case !s.probed: // The order has had no Shifted repetition yet.
+		case !s.idCellsKnown: // The order has had no Shifted repetition yet.
 			s.needsPlain = s.Learn(c.run(s.order, Shifted), Shifted)
 		case s.needsPlain || s.plainRuns < plainRuns:
 			s.needsPlain, s.plainRuns = false, s.plainRuns+1

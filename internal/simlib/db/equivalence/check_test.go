@@ -154,7 +154,7 @@ func TestManyRowsWithGeneratedValuesArePairedInAnyOrder(t *testing.T) {
 	}
 	reference := NewReference(run(1))
 	reference.Learn(run(2), Plain)
-	require.False(t, reference.tokensRepeat)
+	require.False(t, reference.tokensUnstable)
 	require.Equal(t, Equal, reference.Compare(run(3)).Result)
 }
 
@@ -179,9 +179,10 @@ func counter(respond func(place, request int) Response) func([]int, Repetition) 
 	}
 }
 
-// The finding NoOrder means that no serial order has the run's tables and responses. NoRecovery means that a request
-// still fails after the faults have ended, and NeverWorks that it fails in every order. The status of a Declined
-// request says that the service has refused it, and the status of a Rejected request that the request is wrong.
+// The finding NoSerialOrder means that no serial order has the run's tables and responses. NoRecovery means that a
+// request still fails after the faults have ended, and NeverWorks that it fails in every order. The status of a
+// Declined request says that the service has refused it, and the status of a Rejected request that the request is
+// wrong.
 func TestVerdictsOnFailedRequests(t *testing.T) {
 	works := counter(func(int, int) Response { return ok })
 	secondInOrder := func(r Response) func([]int, Repetition) (Run, error) {
@@ -198,13 +199,13 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 		concurrent, retried Finding  // the findings of Check.Concurrent and Check.Retried
 	}{
 		"both work":                   {works, "n|2", ok, Equivalent, Equivalent},
-		"a lost update":               {works, "n|1", ok, NoOrder, NoOrder},
+		"a lost update":               {works, "n|1", ok, NoSerialOrder, NoSerialOrder},
 		"no response, no effect":      {works, "n|1", refused, Equivalent, NoRecovery},
 		"no response, with effect":    {works, "n|2", refused, Equivalent, NoRecovery},
-		"declined, no effect":         {works, "n|1", declined, Equivalent, NoOrder},
-		"declined, with effect":       {works, "n|2", declined, NoOrder, Equivalent},
+		"declined, no effect":         {works, "n|1", declined, Equivalent, NoSerialOrder},
+		"declined, with effect":       {works, "n|2", declined, NoSerialOrder, Equivalent},
 		"declined as in an order":     {secondInOrder(declined), "n|1", declined, Equivalent, Equivalent},
-		"not declined as in an order": {secondInOrder(declined), "n|2", ok, NoOrder, NoOrder},
+		"not declined as in an order": {secondInOrder(declined), "n|2", ok, NoSerialOrder, NoSerialOrder},
 		"an error of no order":        {works, "n|1", errored, ServerError, NoRecovery},
 		"an error of an order":        {secondInOrder(errored), "n|1", errored, Equivalent, NeverWorks},
 		"a wrong port":                {secondRequest(refused), "n|1", refused, NeverWorks, NeverWorks},
@@ -228,7 +229,7 @@ func TestDifferingResponsesAreDistinguishedFromWrongData(t *testing.T) {
 	for after, want := range map[string]bool{"n|2": true, "n|1": false} {
 		verdict, err := check.Concurrent(runOf(0, "n|0", after, ok, Response{Responded, "201", 201, ""}), []int{0, 1})
 		require.NoError(t, err)
-		require.Equal(t, NoOrder, verdict.Finding)
+		require.Equal(t, NoSerialOrder, verdict.Finding)
 		require.Equal(t, want, verdict.OnlyResponses(), after)
 	}
 }
@@ -281,7 +282,7 @@ func TestIDsInTheStartingStateAreRenamedUnlessARequestNamesThem(t *testing.T) {
 		return verdict.Finding
 	}
 	require.Equal(t, Equivalent, judge("DELETE /users/ann", "1|bob"))
-	require.Equal(t, NoOrder, judge("DELETE /users/ann", "1|eve"))
+	require.Equal(t, NoSerialOrder, judge("DELETE /users/ann", "1|eve"))
 	require.Equal(t, UnequalStarts, judge("DELETE /users/1", "2|ann"))
 }
 
@@ -295,7 +296,7 @@ func TestWrongDataIsFoundEvenIfShiftedSequencesBreakARequest(t *testing.T) {
 	}}
 	verdict, err := check.Retried(runOf(0, "ann|100", "ann|45", ok))
 	require.NoError(t, err)
-	require.Equal(t, Verdict{Finding: NoOrder, Mismatches: []Mismatch{{[]int{0}, []Difference{
+	require.Equal(t, Verdict{Finding: NoSerialOrder, Mismatches: []Mismatch{{[]int{0}, []Difference{
 		{Table: "t", Key: "name = ann", Column: "value", Actual: "45", Expected: "75", Rows: Rows{
 			[]string{"name", "value"}, []string{"ann", "45"}, []string{"ann", "75"},
 		}},
@@ -339,8 +340,8 @@ func TestRequestsThatARateLimiterKeepsApartAreThrottled(t *testing.T) {
 		"a rate limiter with 503":      {busy, busy, "n|1", Equivalent, true},
 		"optimistic locking":           {ok, declined, "n|1", Equivalent, false},
 		"an idempotency key":           {declined, declined, "n|1", Equivalent, false},
-		"a quota that both have got":   {limited, ok, "n|2", NoOrder, false},
-		"a 429 that has had an effect": {ok, limited, "n|2", NoOrder, false},
+		"a quota that both have got":   {limited, ok, "n|2", NoSerialOrder, false},
+		"a 429 that has had an effect": {ok, limited, "n|2", NoSerialOrder, false},
 	} {
 		check := Check{Requests: []string{"a", "b"}, VerifyRequests: true}
 		check.Serial = counter(func(place, _ int) Response { return []Response{ok, test.serial}[place] })
@@ -368,7 +369,7 @@ func TestRefusedLoginsMustBothBeCounted(t *testing.T) {
 	}}
 	v, err := check.Concurrent(runOf(0, "n|0", "n|1", refused, refused), []int{0, 1})
 	require.NoError(t, err)
-	require.Equal(t, NoOrder, v.Finding)
+	require.Equal(t, NoSerialOrder, v.Finding)
 	require.False(t, v.OnlyResponses())
 }
 
@@ -388,7 +389,7 @@ func TestARefusedRequestWithoutEffectIsNotWrongData(t *testing.T) {
 			if v.OnlyResponses() {
 				return responses
 			}
-			return map[Finding]string{Equivalent: right, NoOrder: wrong}[v.Finding]
+			return map[Finding]string{Equivalent: right, NoSerialOrder: wrong}[v.Finding]
 		}
 		require.Equal(t, want, judge("n|1"), second.Text)
 		require.Equal(t, wrong, judge("n|0"), "the request that has succeeded is lost")

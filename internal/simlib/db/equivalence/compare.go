@@ -108,7 +108,7 @@ func (m *matcher) renamedIDs() (differences []Difference) {
 	for _, from := range m.added {
 		if to := m.forward[from]; from.sequence != "" && to != from {
 			differences = append(differences, Difference{
-				Table:  strings.TrimSuffix(from.sequence, Recycled),
+				Table:  strings.TrimSuffix(from.sequence, RowIDSuffix),
 				Column: "the ID of one row", Actual: to.text, Expected: from.text,
 			})
 		}

@@ -85,7 +85,7 @@ func (m *matcher) describe(p *pairing) (differences []Difference) {
 		actual = slices.Delete(actual, partner, partner+1)
 	}
 	for _, row := range actual[:min(len(actual), maxUnpaired)] {
-		if p.complete {
+		if p.triedAllRows {
 			differences = append(differences, place.with(ExtraRow, row.text, "", p.rows(row, nil)))
 		}
 	}
@@ -179,7 +179,7 @@ func (m *matcher) describeNode(expected, actual *node, path string) (differences
 	if alone.matchNode(expected, actual) {
 		kind = OtherReference
 	} else if actual.shape == leaf && expected.shape == leaf && expected.leafPattern().origin == token &&
-		m.isBack(expected.text, actual.text) {
+		m.hasOldValue(expected.text, actual.text) {
 		kind = OldValue
 	}
 	return []Difference{{Kind: kind, Column: path, Actual: actual.text, Expected: expected.text}}

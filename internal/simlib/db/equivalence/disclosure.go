@@ -54,7 +54,7 @@ func (c Client) countDisclosures(run Run) map[string]int {
 	counts := map[string]int{}
 	c.visitSecrets(run, func(place, value string) {
 		_, isTime := parseTime(value, run.Started)
-		if len(value) >= minUnlikely && !isTime && countContaining(c.Requests, value) == 0 {
+		if len(value) >= minRandomLength && !isTime && countContaining(c.Requests, value) == 0 {
 			counts[place] = max(counts[place], countContaining(responses, value))
 		}
 	})

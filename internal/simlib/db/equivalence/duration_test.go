@@ -20,18 +20,18 @@ func TestAStoredDurationMayDifferByTheElapsedSeconds(t *testing.T) {
 		// concurrent run that is judged. An empty value means that a request of that serial run times out.
 		serial, slow, lessSlow, run string
 		took                        time.Duration // how long the requests of the concurrent run have taken
-		want                        Finding       // NoOrder: no serial order explains the run
+		want                        Finding       // NoSerialOrder: no serial order explains the run
 	}{
 		"a duration":                     {"0", "7", "", "1", delayed, Equivalent},
 		"a duration within a text":       {"took 0s", "took 7s", "", "took 1s", delayed, Equivalent},
 		"a duration within JSON":         {`{"t":0.0}`, `{"t":7.0}`, "", `{"t":1.0}`, delayed, Equivalent},
 		"the time that is left":          {"60", "53", "", "59", delayed, Equivalent},
 		"a service with a timeout":       {"0", "", "2", "1", delayed, Equivalent},
-		"a counter":                      {"2", "2", "", "1", delayed, NoOrder},
-		"a counter beside a duration":    {"2 in 0s", "2 in 7s", "", "1 in 1s", delayed, NoOrder},
-		"more than the delay":            {"0", "7", "", "5", delayed, NoOrder},
-		"less in spite of the delay":     {"4", "11", "", "3", delayed, NoOrder},
-		"a token bucket without a delay": {"8", "9", "", "9", fast, NoOrder},
+		"a counter":                      {"2", "2", "", "1", delayed, NoSerialOrder},
+		"a counter beside a duration":    {"2 in 0s", "2 in 7s", "", "1 in 1s", delayed, NoSerialOrder},
+		"more than the delay":            {"0", "7", "", "5", delayed, NoSerialOrder},
+		"less in spite of the delay":     {"4", "11", "", "3", delayed, NoSerialOrder},
+		"a token bucket without a delay": {"8", "9", "", "9", fast, NoSerialOrder},
 	} {
 		check := Check{Requests: []string{"a", "b"}, Serial: func(_ []int, kind Repetition) (Run, error) {
 			value, isSlow := map[Repetition]string{Slow: test.slow, LessSlow: test.lessSlow}[kind]
@@ -49,7 +49,7 @@ func TestAStoredDurationMayDifferByTheElapsedSeconds(t *testing.T) {
 		assert.NoError(t, err)
 		assert.Equal(t, test.want, v.Finding, name)
 		if test.want == Equivalent {
-			assert.NotEmpty(t, check.RandomPlaces(), "%s: the column must be listed as not compared in full", name)
+			assert.NotEmpty(t, check.RandomColumns(), "%s: the column must be listed as not compared in full", name)
 		}
 	}
 }
@@ -65,5 +65,5 @@ func TestADoubleChargeAfterATimeoutIsNotMistakenForADuration(t *testing.T) {
 	}}
 	v, err := check.Retried(twice)
 	assert.NoError(t, err)
-	assert.Equal(t, NoOrder, v.Finding)
+	assert.Equal(t, NoSerialOrder, v.Finding)
 }

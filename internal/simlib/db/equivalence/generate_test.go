@@ -278,7 +278,7 @@ func TestGeneratedServicesGetTheirVerdicts(t *testing.T) {
 		schedule, want := rapid.Permutation(slices.Repeat(requests, maxHandlerSteps)).Example(seed), Equivalent
 		if !w.Locked { // The requests take each step in turn, and the first one is always last.
 			turn := append(rapid.Permutation(requests[1:]).Example(seed), 0)
-			schedule, want = slices.Repeat(turn, maxHandlerSteps), NoOrder // no serial order has this effect
+			schedule, want = slices.Repeat(turn, maxHandlerSteps), NoSerialOrder // no serial order has this effect
 		}
 		check := Check{Requests: make([]string, w.Requests), Serial: w.runSerially, VerifyRequests: true}
 		verdict, err := check.Concurrent(w.run(schedule, First), requests)

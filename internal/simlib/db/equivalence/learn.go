@@ -24,8 +24,8 @@ type learner struct {
 	values map[string]bool
 }
 
-// learnBag compares two unordered lists of nodes, such as the rows of a table, after pairing their elements.
-func (l *learner) learnBag(expected, actual []*node) {
+// learnUnordered compares two unordered lists of nodes, such as the rows of a table, after pairing their elements.
+func (l *learner) learnUnordered(expected, actual []*node) {
 	for i, partner := range align(expected, actual) {
 		if partner >= 0 {
 			l.learnNode(expected[i], actual[partner])
@@ -41,7 +41,7 @@ func (l *learner) learnNode(n, other *node) {
 	case n.shape == leaf:
 		l.learnText(n.leafPattern(), other.text)
 	case n.shape == bag:
-		l.learnBag(n.children, other.children)
+		l.learnUnordered(n.children, other.children)
 	default:
 		for i, child := range n.children {
 			l.learnNode(child, other.children[i])
@@ -107,7 +107,7 @@ func (l *learner) learnWord(p *pattern, text string) {
 		p.origin = clock
 	case l.kind == Shifted && l.learnID(p, text):
 	case l.behavesAlike && areTokens(p.text, text) && !l.occurs(p.text):
-		p.origin, p.hasNumber = token, shareNumber(p.text, text)
+		p.origin, p.hasNumber = token, haveCommonNumber(p.text, text)
 	case l.kind == Plain:
 		p.origin = random
 	default:

@@ -124,24 +124,24 @@ func (m *matcher) matchText(p *pattern, text string) bool {
 	case derived:
 		return m.matchDerived(p, text)
 	case token:
-		if !similarLength(p.text, text) || m.isBack(p.text, text) {
+		if !similarLength(p.text, text) || m.hasOldValue(p.text, text) {
 			return false
 		}
-		return m.reference.tokensRepeat || m.bind(name{text: p.text}, name{text: text})
+		return m.reference.tokensUnstable || m.bind(name{text: p.text}, name{text: text})
 	case random:
 		m.sawRandom = true
 		if m.phase == before {
 			return p.text == text || m.areStoredCredentials(p.text, text)
 		}
-		return p.text == text || len(text) < minUnlikely || !m.isBack(p.text, text)
+		return p.text == text || len(text) < minRandomLength || !m.hasOldValue(p.text, text)
 	default:
 		parts, ok := p.split(text)
 		return ok && slices.EqualFunc(p.parts, parts, m.matchText)
 	}
 }
 
-// minUnlikely is the length below which two random values may be equal by chance.
-const minUnlikely = 6
+// minRandomLength is the length below which two random values may be equal by chance.
+const minRandomLength = 6
 
 // areStoredCredentials reports whether two random values of the starting states look like signed tokens or one-time
 // codes. These may differ: they also differed between the serial runs, so whatever depends on them is known to be
@@ -150,10 +150,10 @@ const minUnlikely = 6
 func (m *matcher) areStoredCredentials(own, other string) bool {
 	const minWithoutDigits = 16
 	isCredential := func(text string) bool {
-		if quantity.MatchString(text) && (m.reference.run.changes(m.table) || m.other.changes(m.table)) {
+		if quantityPattern.MatchString(text) && (m.reference.run.changes(m.table) || m.other.changes(m.table)) {
 			return false
 		}
-		return len(text) >= minWithoutDigits || len(text) >= minUnlikely && digits.MatchString(text)
+		return len(text) >= minWithoutDigits || len(text) >= minRandomLength && digits.MatchString(text)
 	}
 	return isCredential(own) && isCredential(other) && similarLength(own, other)
 }
@@ -169,7 +169,7 @@ func (m *matcher) matchTimes(p *pattern, text string) bool {
 		}
 		a, isTime := parseTime(own, m.reference.run.Started)
 		b, isAlsoTime := parseTime(other, m.other.Started)
-		if !isTime || !isAlsoTime || (!isCoarse(a) || !isCoarse(b)) && m.isBack(own, other) {
+		if !isTime || !isAlsoTime || (!isCoarse(a) || !isCoarse(b)) && m.hasOldValue(own, other) {
 			return false
 		}
 		x, y := reading{a, m.reference.run}, reading{b, m.other}
@@ -190,7 +190,7 @@ func (m *matcher) matchID(p *pattern, text string) bool {
 	}
 	from, to := name{p.sequence, strconv.FormatInt(own, 10)}, name{p.sequence, strconv.FormatInt(other, 10)}
 	_, bound := m.forward[from]
-	isNew := m.reference.probed && m.reference.run.mayHaveDrawn(p.sequence, own)
+	isNew := m.reference.idCellsKnown && m.reference.run.mayHaveDrawn(p.sequence, own)
 	switch {
 	case m.phase == before, bound:
 	case isNew && !m.other.mayHaveDrawn(p.sequence, other), !isNew && own != other:
@@ -204,14 +204,14 @@ func (m *matcher) matchDerived(p *pattern, text string) bool {
 	own, _ := strconv.ParseInt(p.text, 10, 64) // A derived pattern is always a number.
 	other, err := strconv.ParseInt(text, 10, 64)
 	a, b, space := m.reference.run, m.other, "derived from "+p.sequence
-	return err == nil && !m.isBack(p.text, text) && !slices.Contains(p.reserved, other) &&
+	return err == nil && !m.hasOldValue(p.text, text) && !slices.Contains(p.reserved, other) &&
 		other-own > b.Before.Sequences[p.sequence]-a.After.Sequences[p.sequence] &&
 		other-own < b.After.Sequences[p.sequence]-a.Before.Sequences[p.sequence] &&
 		m.bind(name{space, p.text}, name{space, text})
 }
 
-// isBack reports whether the other run has a value from before the requests where the reference has a new value.
-func (m *matcher) isBack(own, other string) bool {
+// hasOldValue reports whether the other run has a value from before the requests where the reference has a new value.
+func (m *matcher) hasOldValue(own, other string) bool {
 	return m.phase == after && m.oldWords(m.other)[other] && !m.oldWords(m.reference.run)[own]
 }
 

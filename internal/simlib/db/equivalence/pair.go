@@ -19,9 +19,9 @@ const (
 // reference run.
 type pairing struct {
 	*section
-	partner  []int // partner has the index of the actual row for each expected row, or -1.
-	owner    []int // owner is the inverse of partner.
-	complete bool  // complete says that every expected row was tried.
+	partner      []int // partner has the index of the actual row for each expected row, or -1.
+	owner        []int // owner is the inverse of partner.
+	triedAllRows bool  // triedAllRows says that every expected row was tried.
 }
 
 func newPairing(s *section) *pairing {
@@ -62,7 +62,7 @@ func (m *matcher) pairLoosely(s *section) *pairing {
 				unpaired++
 			}
 			if unpaired > maxUnpaired || m.steps > maxSteps {
-				p.complete = false
+				p.triedAllRows = false
 				return p
 			}
 		}

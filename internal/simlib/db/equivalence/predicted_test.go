@@ -29,7 +29,7 @@ func TestRenamingNeverMergesTwoNumbers(t *testing.T) {
 	} {
 		// The IDs come from an ordinary sequence, or from a Recycled one, which may hand out the ID of a deleted row
 		// again.
-		for _, source := range []string{"t_id_seq", "t" + Recycled} {
+		for _, source := range []string{"t_id_seq", "t" + RowIDSuffix} {
 			// drawing returns a run that draws four IDs after from, and leaves the given rows in the empty table t.
 			drawing := func(from int64, rows string) Run {
 				run := runOf(0, "", rows)

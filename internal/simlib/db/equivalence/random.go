@@ -6,19 +6,19 @@ import (
 	"strconv"
 )
 
-// ResponsePlace is the element of RandomPlaces that stands for the responses, as opposed to a column.
+// ResponsePlace is the element of RandomColumns that stands for the responses, as opposed to a column.
 const ResponsePlace = "(responses)"
 
-// RandomPlaces returns the columns, as in "visits.port", that are not compared in full because the serial runs differ
+// RandomColumns returns the columns, as in "visits.port", that are not compared in full because the serial runs differ
 // in them. IDs, tokens (unique random values) and times also differ, but are compared: IDs and tokens up to a
 // consistent renaming. Columns with tokens are listed only if the serial runs allow no such renaming.
-func (c *Check) RandomPlaces() []string {
+func (c *Check) RandomColumns() []string {
 	places, _ := c.UncomparedPlaces()
 	return places
 }
 
-// UncomparedPlaces returns RandomPlaces, and the columns with a token that contains a number. Renaming replaces a whole
-// token, so the number in it is not compared.
+// UncomparedPlaces returns RandomColumns, and the columns with a token that contains a number. Renaming replaces a
+// whole token, so the number in it is not compared.
 func (c *Check) UncomparedPlaces() (places, numbered []string) {
 	// Each serial run has a tree of nodes for each row, before and after the requests, and for each response, which has
 	// no table. A node is unstable if even its shape differs between serial runs.
@@ -29,7 +29,7 @@ func (c *Check) UncomparedPlaces() (places, numbered []string) {
 					numbered = append(numbered, id.table+"."+cell.name)
 				}
 				switch {
-				case id.phase == before, !row.unstable && !cell.isRandom(s.tokensRepeat):
+				case id.phase == before, !row.unstable && !cell.isRandom(s.tokensUnstable):
 				case id.table == "":
 					places = append(places, ResponsePlace)
 				default:
@@ -50,8 +50,8 @@ func (n *node) hasNumberedToken() (found bool) {
 	return found || slices.ContainsFunc(n.children, (*node).hasNumberedToken)
 }
 
-// isRandom reports whether any part of a node varies between serial runs in a way that cannot be compared. tokensRepeat
-// says that tokens cannot be renamed, and so count as random.
+// isRandom reports whether any part of a node varies between serial runs in a way that cannot be compared.
+// tokensUnstable says that tokens cannot be renamed, and so count as random.
 func (n *node) isRandom(tokensRepeat bool) (found bool) {
 	if n.pattern != nil {
 		n.pattern.walk(func(p *pattern) {
@@ -127,7 +127,7 @@ func (r *Reference) markRandom(fields map[field]bool) (changed bool) {
 // times. The comparison cannot see the effect of such an order.
 func (c *Check) uncomparedWrites() (places []string) {
 	for _, s := range c.orders {
-		if s.probed {
+		if s.idCellsKnown {
 			places = append(places, s.uncomparedWrites()...)
 		}
 	}
@@ -146,7 +146,7 @@ func (r *Reference) uncomparedWrites() (places []string) {
 				if _, isTime := parseTime(cell.text, r.run.Started); isTime {
 					continue
 				}
-				if !cell.unstable && (cell.shape != leaf || !cell.isRandom(r.tokensRepeat)) {
+				if !cell.unstable && (cell.shape != leaf || !cell.isRandom(r.tokensUnstable)) {
 					return nil
 				}
 				places = append(places, name+"."+cell.name)

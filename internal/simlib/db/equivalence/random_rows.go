@@ -57,9 +57,9 @@ func (r *Run) partitionKeys(table string) (changed []string, kept map[string]boo
 	return slices.DeleteFunc(changed, func(key string) bool { return kept[key] }), kept
 }
 
-// withoutRandomRows takes a verdict that no serial order matches (NoOrder), and removes the differences in tables whose
-// changed rows are picked at random. If these were the only stored differences from some serial order, the run cannot
-// be judged, and the result is Unstable.
+// withoutRandomRows takes a verdict that no serial order matches (NoSerialOrder), and removes the differences in tables
+// whose changed rows are picked at random. If these were the only stored differences from some serial order, the run
+// cannot be judged, and the result is Unstable.
 func (c *Check) withoutRandomRows(v Verdict) Verdict {
 	var evidence []Difference
 	for _, m := range v.Mismatches {

@@ -14,8 +14,8 @@ import (
 //
 // The tests build runs with runOf(minutes, before, after, responses...), where before and after are the rows of table
 // t, such as "a|1; b|2", and ok is a successful response. A value counts as random if it differs between serial runs of
-// the same order. The finding NoOrder means that no serial order explains the run, and Unstable that the serial runs
-// differ too much to tell.
+// the same order. The finding NoSerialOrder means that no serial order explains the run, and Unstable that the serial
+// runs differ too much to tell.
 func judgeAgainst(t *testing.T, run Run, serial func(n int) Run) Verdict {
 	runs := map[int]int{}
 	check := Check{Requests: []string{"a", "b"}, Serial: func(order []int, _ Repetition) (Run, error) {
@@ -28,7 +28,7 @@ func judgeAgainst(t *testing.T, run Run, serial func(n int) Run) Verdict {
 }
 
 func TestAColumnIsRandomInAllRowsUnlessAKeyTellsThemApart(t *testing.T) {
-	for hasKey, want := range map[bool]Finding{false: Equivalent, true: NoOrder} {
+	for hasKey, want := range map[bool]Finding{false: Equivalent, true: NoSerialOrder} {
 		run := func(first, second int) Run {
 			r := runOf(0, "", fmt.Sprintf("a|%d; b|%d", first, second), ok, ok)
 			r.After.Tables["t"].Columns[0].Key = hasKey
@@ -52,7 +52,7 @@ func TestJSONInBase64IsComparedFieldByField(t *testing.T) {
 	serial := func(n int) Run { return run(10+10*n, 2) }
 	require.Equal(t, Verdict{}, judgeAgainst(t, run(0, 2), serial))
 	v := judgeAgainst(t, run(0, 1), serial)
-	require.Equal(t, NoOrder, v.Finding)
+	require.Equal(t, NoSerialOrder, v.Finding)
 	require.Equal(t, "table t (name = cart): value.items is 1 here, but 2 there",
 		sentences(v.Mismatches[0].Differences))
 }
@@ -99,14 +99,14 @@ func TestARowThatIsPickedAtRandomIsNoFinding(t *testing.T) {
 			require.Contains(t, []Finding{Equivalent, Unstable}, v.Finding, "%d %d", first, second)
 		}
 	}
-	require.Equal(t, NoOrder, judgeAgainst(t, run(1, 1), func(int) Run { return run(1, 2) }).Finding)
+	require.Equal(t, NoSerialOrder, judgeAgainst(t, run(1, 1), func(int) Run { return run(1, 2) }).Finding)
 }
 
 // A credential that differs between the starting states counts as random, so the check continues and finds the wrong
 // count. Any other difference between the starting states stops the check with UnequalStarts.
 func TestAStoredCredentialDoesNotStopTheCheck(t *testing.T) {
 	for format, want := range map[string]Finding{
-		"/confirm?token=eyJub25jZSI6%dIn0=--5f": NoOrder, "c2lnbmVkOjE3NzMxO%d": NoOrder, "K7-%dQ2X": NoOrder,
+		"/confirm?token=eyJub25jZSI6%dIn0=--5f": NoSerialOrder, "c2lnbmVkOjE3NzMxO%d": NoSerialOrder, "K7-%dQ2X": NoSerialOrder,
 		"plan%d": UnequalStarts, "10000%d": UnequalStarts,
 	} {
 		run := func(n int, count string) Run {

@@ -11,14 +11,14 @@ import (
 type Reference struct {
 	run   *Run
 	nodes map[rowID]*node // nodes has the rows and responses that were needed so far.
-	// probed says that a run with shifted sequences has shown which cells hold IDs. Until then, new IDs are not
+	// idCellsKnown says that a run with shifted sequences has shown which cells hold IDs. Until then, new IDs are not
 	// renamed: an unrecognized copy of a renamed ID would match by its number, although it points to another row.
-	probed bool
-	// tokensRepeat says that serial runs do not agree on which tokens are equal, so they are not renamed.
-	tokensRepeat bool
-	unstable     []Difference        // unstable has the differences between serial runs that no fresh value explains.
-	randomRows   []Difference        // the tables in which serial runs leave different rows; see learnRandomRows
-	looseTimes   map[timeColumn]bool // the columns whose times differ between serial runs; see learnLooseTimes
+	idCellsKnown bool
+	// tokensUnstable says that serial runs do not agree on which tokens are equal, so they are not renamed.
+	tokensUnstable bool
+	unstable       []Difference        // unstable has the differences between serial runs that no fresh value explains.
+	randomRows     []Difference        // the tables in which serial runs leave different rows; see learnRandomRows
+	looseTimes     map[timeColumn]bool // the columns whose times differ between serial runs; see learnLooseTimes
 }
 
 // NewReference returns a reference that compares all values exactly, except times and the IDs of the starting state.
@@ -139,17 +139,17 @@ const (
 	// Shifted is a run in which each of the database's ID sequences has jumped ahead by a different large distance,
 	// just before Run.Before was read. Requests that name a new ID behave differently in it.
 	Shifted
-	Plain    // differs only in its random numbers and its start time
-	Slow     // Each round trip takes a second.
-	LessSlow // Each round trip takes a fifth of a second.
-	Prompt   // like Plain, but Run.After is read without waiting for background work
+	Plain          // differs only in its random numbers and its start time
+	Slow           // Each round trip takes a second.
+	LessSlow       // Each round trip takes a fifth of a second.
+	WithoutWaiting // like Plain, but Run.After is read without waiting for background work
 )
 
 // Learn marks the values that differ in a repetition as fresh. It reports whether another repetition is needed: a
 // Shifted run has left differences that only a Plain run can explain, or a Slow run has changed how the requests end.
 func (r *Reference) Learn(repeated Run, kind Repetition) (needsAnother bool) {
 	l := &learner{reference: r, other: &repeated, kind: kind}
-	r.probed = r.probed || kind == Shifted
+	r.idCellsKnown = r.idCellsKnown || kind == Shifted
 	start, end := r.sections(before, &repeated), r.sections(after, &repeated)
 	sections := slices.Concat(start, end)
 	sameOutcomes := slices.EqualFunc(r.run.Responses, repeated.Responses, func(a, b Response) bool {
@@ -171,14 +171,14 @@ func (r *Reference) Learn(repeated Run, kind Repetition) (needsAnother bool) {
 	}
 	for _, s := range sections {
 		if !s.differsInSize() {
-			l.learnBag(s.expected, s.actual)
+			l.learnUnordered(s.expected, s.actual)
 		}
 	}
 	if kind == Shifted {
 		markPredicted(end) // finds numbers that the service computes from IDs, as with max(id) + 1
 	}
 	if kind == Plain && r.Compare(repeated).Result == Different {
-		r.tokensRepeat = true
+		r.tokensUnstable = true
 		r.unstable = r.Compare(repeated).Differences
 	}
 	return kind == Shifted && (l.unexplained || !l.behavesAlike)

@@ -27,7 +27,7 @@ func (r Response) isConflict() bool {
 	return r.Status == http.StatusPreconditionFailed || r.Status == http.StatusLocked
 }
 
-// withoutRefused revises the verdict NoOrder, which says that no serial order explains the run. The run's data is
+// withoutRefused revises the verdict NoSerialOrder, which says that no serial order explains the run. The run's data is
 // correct after all if it equals the data of a serial order that leaves out some of the refused requests. A refusal
 // that is not a conflict, such as a transient 404, is still reported as a response that differs.
 func (c *Check) withoutRefused(run Run, orders [][]int, v Verdict) Verdict {

@@ -31,9 +31,9 @@ type State struct {
 	Sequences map[string]int64 // Sequences has the latest value that was drawn from each sequence.
 }
 
-// Recycled is the suffix of the name of a sequence that may hand out the value of a deleted row again, as the rowids of
-// SQLite do.
-const Recycled = " (rowid)"
+// RowIDSuffix is the suffix of the name of a sequence that may hand out the value of a deleted row again, as the rowids
+// of SQLite do.
+const RowIDSuffix = " (rowid)"
 
 // ReadsTable is the name of a pseudo-table with the responses to read-only requests. These requests are sent after the
 // real tables have been read.
@@ -120,8 +120,8 @@ func (r *Response) UnmarshalText(text []byte) error {
 // comparable reports whether the response is compared with the responses of other runs.
 func (r Response) comparable() bool { return r.Outcome == Responded || r.Outcome == Rejected }
 
-// uncertain reports whether it is unknown if the request has taken effect.
-func (r Response) uncertain() bool { return r.Outcome == Errored || r.Outcome == Unknown }
+// hasUnknownEffect reports whether it is unknown if the request has taken effect.
+func (r Response) hasUnknownEffect() bool { return r.Outcome == Errored || r.Outcome == Unknown }
 
 // Throttled reports whether the response comes from a rate limiter, or a limit on concurrent requests. A conflict,
 // which has the status 409, does not count, because the service has seen both requests.
@@ -258,7 +258,7 @@ func (r Run) drew(sequence string, value int64) bool {
 // mayHaveDrawn is like drew, but accepts any positive value of a Recycled sequence, which may reuse the ID of a deleted
 // row. Call it only for the ID of a new row.
 func (r Run) mayHaveDrawn(sequence string, value int64) bool {
-	return r.drew(sequence, value) || value > 0 && strings.HasSuffix(sequence, Recycled)
+	return r.drew(sequence, value) || value > 0 && strings.HasSuffix(sequence, RowIDSuffix)
 }
 
 // WithoutExpiring returns the state without the rows that have a TTL.

@@ -43,5 +43,5 @@ func (r Run) orders() [][]int {
 // mayRefuseByChance reports whether a serial run does not show how many requests may succeed. For example, a rate limit
 // may rightly admit requests that are further apart.
 func (r Run) mayRefuseByChance() bool {
-	return slices.ContainsFunc(r.Responses, func(r Response) bool { return r.uncertain() || r.Throttled() })
+	return slices.ContainsFunc(r.Responses, func(r Response) bool { return r.hasUnknownEffect() || r.Throttled() })
 }

@@ -173,7 +173,7 @@ func (c *Check) matchesWithLateTimes(run Run, s *serialOrder) bool {
 	}
 	s.prompted = true
 	for range repetitions {
-		s.learnLooseTimes(new(c.run(s.order, Prompt)))
+		s.learnLooseTimes(new(c.run(s.order, WithoutWaiting)))
 		if c.isEqual(run, s) {
 			return true
 		}

@@ -29,7 +29,7 @@ func (s timedService) judge(seed uint64, format func(time.Time) string) (Verdict
 		}
 		r.Before.At = r.Started.Add(3 * time.Second)
 		r.Busy, r.After.At = Period{r.Before.At, r.Before.At.Add(took)}, r.Before.At.Add(15*time.Second)
-		if kind != Prompt || !s.isLate {
+		if kind != WithoutWaiting || !s.isLate {
 			r.After.Tables["t"].Rows[0].Values[1] = Value{Text: format(s.value(r, raced))}
 		}
 		return r
@@ -53,11 +53,12 @@ func TestTimesMayDifferByAsMuchAsTheRequestsTook(t *testing.T) {
 	responded := func(r Run) time.Time { return r.Busy.To }
 	jitter := rand.New(rand.NewPCG(1, 1))
 	// An "extension" is a request that moves a stored deadline. "One slot for two" gives both requests the same time,
-	// where serial runs give the second request a later time. NoOrder means that no serial order explains the run.
+	// where serial runs give the second request a later time. NoSerialOrder means that no serial order explains the
+	// run.
 	for name, s := range map[string]timedService{
-		"a lost extension":   {value: either(opened, 80*second, 70*second), want: NoOrder},
-		"a double extension": {value: either(opened, 70*second, 74*second), want: NoOrder},
-		"one slot for two":   {value: either(responded, 5*second, 0), want: NoOrder},
+		"a lost extension":   {value: either(opened, 80*second, 70*second), want: NoSerialOrder},
+		"a double extension": {value: either(opened, 70*second, 74*second), want: NoSerialOrder},
+		"one slot for two":   {value: either(responded, 5*second, 0), want: NoSerialOrder},
 		"both extensions":    {value: either(opened, 80*second, 80*second)},
 		"the present time":   {value: either(responded, 0, 0)},
 		"an expiry":          {value: either(responded, time.Hour, time.Hour), reported: WithinRequests},

@@ -21,11 +21,11 @@ var (
 	wholeWord = regexp.MustCompile(uuidPattern + `|` + datePattern + `(?:[T ]` + timePattern + zonePattern + `?)?|` +
 		addressPattern + `|` + timePattern)
 	// plainWord includes the punctuation of base64 and bcrypt, so that a random token is always one word.
-	plainWord  = regexp.MustCompile(`[\pL\pN_+/.-]+`)
-	spaces     = regexp.MustCompile(`\s+`)
-	digits     = regexp.MustCompile(`\d+`)
-	quantity   = regexp.MustCompile(`^-?[\d.]+(e[+-]?\d+|[nµum]?s)?$`)
-	longNumber = regexp.MustCompile(`^-?\d{15,}$`)
+	plainWord       = regexp.MustCompile(`[\pL\pN_+/.-]+`)
+	spaces          = regexp.MustCompile(`\s+`)
+	digits          = regexp.MustCompile(`\d+`)
+	quantityPattern = regexp.MustCompile(`^-?[\d.]+(e[+-]?\d+|[nµum]?s)?$`)
+	longNumber      = regexp.MustCompile(`^-?\d{15,}$`)
 )
 
 // splitWords cuts a text into words and what stands between them. Joined, they are the text again.
@@ -115,7 +115,7 @@ func isToken(text string) bool {
 	switch {
 	case strings.HasPrefix(text, "eyJ"), strings.ContainsFunc(text, unicode.IsSpace):
 		return false
-	case quantity.MatchString(text):
+	case quantityPattern.MatchString(text):
 		return longNumber.MatchString(text)
 	}
 	return len(text) >= minPlain || len(text) >= minMixed && digits.MatchString(text)
@@ -123,10 +123,10 @@ func isToken(text string) bool {
 
 func similarLength(a, b string) bool { return 3*len(a) >= 2*len(b) && 3*len(b) >= 2*len(a) }
 
-// shareNumber reports whether two samples of a token, split at punctuation, have an equal part that ends in digits. It
-// ignores UUIDs, whose equal parts are timestamps, and fewer than four digits after letters, which are usually a
-// version.
-func shareNumber(a, b string) bool {
+// haveCommonNumber reports whether two samples of a token, split at punctuation, have an equal part that ends in
+// digits. It ignores UUIDs, whose equal parts are timestamps, and fewer than four digits after letters, which are
+// usually a version.
+func haveCommonNumber(a, b string) bool {
 	const uuidSize, uuidHyphens, minSuffix = 36, 4, 4
 	if len(a) == uuidSize && strings.Count(a, "-") == uuidHyphens {
 		return false

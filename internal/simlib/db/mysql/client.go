@@ -60,7 +60,7 @@ func (s *Session) receiveResult() (rows dbwire.Rows, _ error) {
 		return dbwire.Rows{}, err
 	}
 	if first.begins(headOK) {
-		s.status = first.outcome().status
+		s.status = first.readOutcome().status
 		return dbwire.Rows{}, nil
 	}
 	err = s.receiveList(func(body payload) {
@@ -82,7 +82,7 @@ func (s *Session) receiveList(use func(payload)) error {
 		case err != nil:
 			return err
 		case body.endsRows():
-			s.status = body.outcome().status
+			s.status = body.readOutcome().status
 			return nil
 		}
 		use(body)

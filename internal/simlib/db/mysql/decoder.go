@@ -261,7 +261,7 @@ func (d *decoder) expectColumns(
 	}
 	c.next = func(body payload, at time.Duration) {
 		if count == 0 {
-			then(body.outcome(), at)
+			then(body.readOutcome(), at)
 			return
 		}
 		_, t := body.column(d.capabilities)
@@ -281,7 +281,7 @@ func (d *decoder) takeResult(body payload, at time.Duration) {
 	c := d.pending[0]
 	switch {
 	case body.begins(headOK):
-		d.endResult(c, body.outcome(), false, at)
+		d.endResult(c, body.readOutcome(), false, at)
 		return
 	case body.begins(headLocalFile):
 		d.stage = sendingFile
@@ -309,7 +309,7 @@ func (d *decoder) takeResult(body payload, at time.Duration) {
 func (d *decoder) takeRow(body payload, at time.Duration) {
 	c := d.pending[0]
 	if body.endsRows() {
-		d.endResult(c, body.outcome(), true, at)
+		d.endResult(c, body.readOutcome(), true, at)
 		return
 	}
 	c.statement.Rows++

@@ -171,13 +171,13 @@ func (protocol) Classify(request, reply []byte) (class dbwire.ReplyClass, name s
 	if sequence != 1 || !first.begins(headOK) {
 		return dbwire.OtherReply, name
 	}
-	o := first.outcome()
+	o := first.readOutcome()
 	for more := o.status&statusMoreResults != 0; more; more = o.status&statusMoreResults != 0 {
 		_, first, _ = cutPacket(&reply)
 		if !first.begins(headOK) {
 			return dbwire.OtherReply, name
 		}
-		next := first.outcome()
+		next := first.readOutcome()
 		o.changed, o.status = o.changed+next.changed, next.status
 	}
 	writes := o.changed > 0 || verb == "commit" || verb == "call" || slices.Contains(writingVerbs, verb)

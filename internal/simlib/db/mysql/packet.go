@@ -171,7 +171,7 @@ type outcome struct {
 
 var rowsMatched = regexp.MustCompile(`Rows matched: (\d+)`)
 
-func (p *payload) outcome() (o outcome) {
+func (p *payload) readOutcome() (o outcome) {
 	const eofSize = 5 // An OK packet has at least seven bytes.
 	isEOF := p.begins(headEOF) && len(*p) == eofSize
 	p.take(1)

@@ -23,7 +23,7 @@ func TestACommitIsDeferredOnlyForASingleCompleteStatement(t *testing.T) {
 func TestASimpleQueryWithADeferredCommitGetsASimpleReply(t *testing.T) {
 	d, ok := deferCommit([]byte(message('Q', "DELETE FROM t\x00")))
 	require.True(t, ok)
-	notice, done, ready := message('N', "Mhello\x00\x00"), complete("DELETE 2"), message('Z', "I")
+	notice, done, ready := message('N', "Mhello\x00\x00"), commandComplete("DELETE 2"), message('Z', "I")
 	first, second := message('1', "")+notice, message('2', "")+message('n', "")+done
 	require.Equal(t, []string{"true | DELETE FROM t → DELETE 2"}, dialogue.Decode(Database,
 		[]string{startup, ready, string(d.Run), first + second, string(d.Commit), ready}, 1000))

@@ -38,7 +38,7 @@ func TestATransactionHasItsIsolationLevelOrNone(t *testing.T) {
 				status = idle
 			}
 			log.Request(1, "app", []byte(message('Q', sql+"\x00")), 1)
-			log.Reply(1, []byte(complete(word)+message('Z', status)), 1)
+			log.Reply(1, []byte(commandComplete(word)+message('Z', status)), 1)
 		}
 		require.Equal(t, row.want, log.Transactions[len(log.Transactions)-1].Isolation, row)
 	}

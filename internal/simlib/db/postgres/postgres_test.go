@@ -19,7 +19,7 @@ func message(kind byte, body string) string { return string(appendSized([]byte{k
 func short(n int) string                    { return string(binary.BigEndian.AppendUint16(nil, uint16(n))) }
 func long(n int) string                     { return string(binary.BigEndian.AppendUint32(nil, uint32(n))) }
 func sized(value string) string             { return long(len(value)) + value }
-func complete(tag string) string            { return message('C', tag+"\x00") }
+func commandComplete(tag string) string     { return message('C', tag+"\x00") }
 
 var startup = string(appendSized(nil, "\x00\x03\x00\x00user\x00postgres\x00\x00"))
 
@@ -27,15 +27,15 @@ var startup = string(appendSized(nil, "\x00\x03\x00\x00user\x00postgres\x00\x00"
 var postgresDialogue = []string{
 	long(8) + long(80877103), "N", // no TLS
 	startup, message('R', long(0)) + message('Z', "I"),
-	message('Q', "begin\x00"), complete("BEGIN") + message('Z', "T"),
+	message('Q', "begin\x00"), commandComplete("BEGIN") + message('Z', "T"),
 	message('P', "s\x00SELECT v, '$1'  -- why\n FROM t WHERE k = $1\x00"+short(0)) + message('D', "Ss\x00") +
 		message('S', ""),
 	message('1', "") + message('t', short(1)+long(typeInt4)) +
 		message('T', short(1)+"v\x00"+long(0)+short(0)+long(typeInt2)+long(0)+long(0)) + message('Z', "T"),
 	message('B', "\x00s\x00"+short(1)+short(1)+short(1)+sized(long(-7))+short(1)+short(1)) +
 		message('E', "\x00"+long(0)) + message('S', ""),
-	message('2', "") + message('D', short(1)+sized(short(100))) + complete("SELECT 1") + message('Z', "T"),
-	message('Q', "commit\x00"), complete("COMMIT") + message('Z', "I"),
+	message('2', "") + message('D', short(1)+sized(short(100))) + commandComplete("SELECT 1") + message('Z', "T"),
+	message('Q', "commit\x00"), commandComplete("COMMIT") + message('Z', "I"),
 	message('P', "\x00SELEC\x00"+short(0)) + message('S', ""),
 	message('E', "C42601\x00Msyntax error\x00\x00") + message('Z', "I"),
 	message('Q', "UPDATE t SET v = 1\x00"),
@@ -78,12 +78,12 @@ func TestBinaryValuesAreReadable(t *testing.T) {
 
 func TestOnlyRepliesThatMakeAChangeFinalAcknowledgeIt(t *testing.T) {
 	for reply, want := range map[string]dbwire.ReplyClass{
-		complete("COMMIT") + message('Z', "I"):                          dbwire.Acknowledge,
-		complete("INSERT 0 1") + message('Z', "I"):                      dbwire.Acknowledge,
-		complete("INSERT 0 1") + message('Z', "T"):                      dbwire.OtherReply,
-		complete("SELECT 1") + message('Z', "I"):                        dbwire.OtherReply,
-		complete("UPDATE 1") + complete("ROLLBACK") + message('Z', "I"): dbwire.OtherReply,
-		message('R', long(0)):                                           dbwire.Handshake,
+		commandComplete("COMMIT") + message('Z', "I"):                                 dbwire.Acknowledge,
+		commandComplete("INSERT 0 1") + message('Z', "I"):                             dbwire.Acknowledge,
+		commandComplete("INSERT 0 1") + message('Z', "T"):                             dbwire.OtherReply,
+		commandComplete("SELECT 1") + message('Z', "I"):                               dbwire.OtherReply,
+		commandComplete("UPDATE 1") + commandComplete("ROLLBACK") + message('Z', "I"): dbwire.OtherReply,
+		message('R', long(0)):                                                         dbwire.Handshake,
 	} {
 		class, _ := Database.Classify(nil, []byte(reply))
 		require.Equal(t, want, class, "%q", reply)
@@ -116,9 +116,9 @@ func transactionsOf(schedule string) []*dbwire.Transaction {
 			tag, status[client] = command, next
 		}
 		log.Request(conn, client, []byte(message('Q', sql+"\x00")), at)
-		reply := complete(tag)
+		reply := commandComplete(tag)
 		if strings.HasSuffix(sql, "-- no rows") {
-			reply = complete(command + " 0")
+			reply = commandComplete(command + " 0")
 		}
 		if strings.HasSuffix(sql, "-- fails") {
 			reply = message('E', "SERROR\x00C23505\x00Mduplicate key\x00\x00")

@@ -69,9 +69,9 @@ func (v value) String() string {
 	case v.kind == respNull:
 		return "nil"
 	case v.kind == respError, v.kind == respBlobError:
-		return "ERROR " + word(v.text)
+		return "ERROR " + quoteArgument(v.text)
 	case v.elements == nil:
-		return word(v.text)
+		return quoteArgument(v.text)
 	}
 	var all []string
 	for _, element := range v.elements {
@@ -80,8 +80,8 @@ func (v value) String() string {
 	return "[" + strings.Join(all, " ") + "]"
 }
 
-// word returns an argument as redis-cli takes it.
-func word(text string) string {
+// quoteArgument returns an argument as redis-cli takes it.
+func quoteArgument(text string) string {
 	line := sqltext.Printable(text)
 	if line == "" || sqltext.IsText([]byte(text)) && strings.Contains(line, " ") {
 		return `"` + line + `"`
@@ -205,9 +205,9 @@ func (d *decoder) begin(name string, args []string, at time.Duration) {
 		args = append([]string{d.Log.Scripts[args[0]]}, args[1:]...)
 	}
 	command.statement.SetsTTL, command.statement.Publishes = transientEffects(name, args)
-	text := []string{word(name)}
+	text := []string{quoteArgument(name)}
 	for _, arg := range args {
-		text = append(text, word(arg))
+		text = append(text, quoteArgument(arg))
 	}
 	command.statement.Text = strings.Join(text, " ")
 	if !slices.Contains(handshakeCommands, name) {

@@ -62,7 +62,7 @@ func (protocol) Classify(request, _ []byte) (class dbwire.ReplyClass, name strin
 		request = rest
 		switch {
 		case writesKeys(command):
-			class, name = dbwire.Acknowledge, word(command)
+			class, name = dbwire.Acknowledge, quoteArgument(command)
 		case class == dbwire.Acknowledge:
 		case slices.Contains(handshakeCommands, command):
 			class, name = dbwire.Handshake, command

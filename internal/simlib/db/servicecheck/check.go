@@ -124,7 +124,7 @@ func (c *Check) Decide(run *equivalence.Run) (equivalence.Verdict, error) {
 		}
 	}
 	if errors.Is(err, errNotShared) {
-		return c.Serial(own).Compare(*run)
+		return c.Serial(thisProcess).Compare(*run)
 	}
 	return v, err
 }
@@ -154,7 +154,7 @@ func (s *Serial) ReportUncompared() (random []string) {
 func (c *Check) DecideForTest(run *equivalence.Run) (equivalence.Verdict, error) {
 	v, err := c.Decide(run)
 	if err == nil && (v.Finding != equivalence.Equivalent || len(v.Uncompared) > 0) && !c.Replaced {
-		return c.Serial(own).Compare(*run)
+		return c.Serial(thisProcess).Compare(*run)
 	}
 	return v, err
 }
@@ -166,7 +166,7 @@ func (c *Check) DecideForTest(run *equivalence.Run) (equivalence.Verdict, error)
 func (c *Check) Confirm(run *equivalence.Run) (equivalence.Verdict, error) {
 	serial := c.Serial(paired)
 	v, err := serial.Compare(*run)
-	isFinding := v.Finding == equivalence.ServerError || v.Finding == equivalence.NoOrder && !v.OnlyResponses()
+	isFinding := v.Finding == equivalence.ServerError || v.Finding == equivalence.NoSerialOrder && !v.OnlyResponses()
 	if errors.Is(err, errNotShared) || err == nil && (serial.repeated && !isFinding || serial.awaitsSlowWorker(v)) {
 		return c.Decide(run)
 	}

@@ -57,7 +57,7 @@ func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 // order with another seed.
 func TestSerialRunsOfAnOrderAndItsReverseShareTwoClusters(t *testing.T) {
 	clusterOf := func(p Plan) string {
-		plans, index := pair(p, 2, true)
+		plans, index := pairedPlans(p, 2, true)
 		require.Equal(t, p.Order, plans[index].Order)
 		require.True(t, plans[index].Watch || !p.Watch)
 		return fmt.Sprint(plans)

@@ -38,7 +38,7 @@ func Explain(v equivalence.Verdict, how string) string {
 	switch v.Finding {
 	case equivalence.Equivalent:
 		return Doubt(v)
-	case equivalence.NoOrder:
+	case equivalence.NoSerialOrder:
 		if v.Disclosed != "" { // names the column of a secret
 			return "several responses contain a value from " + v.Disclosed + ", which each serial order hands out " +
 				"once\n" + describeMismatches(v.Mismatches, how, equivalence.DescribeOrder)

@@ -39,7 +39,7 @@ const (
 	// repetitions of the reverse order. A run and its own repetitions thus still come from different starts of the
 	// service.
 	paired
-	own // a new cluster in this process
+	thisProcess // a new cluster in this process
 )
 
 // Serial makes and caches the serial runs of the current requests, and compares other runs with them.
@@ -56,7 +56,7 @@ type Serial struct {
 func (c *Check) Serial(place Place) *Serial {
 	s := &Serial{c: c, place: place, runs: map[string]equivalence.Run{}, counts: map[string]int{}}
 	// A baseline run, which has no delays or faults, also verifies that each request works in some order.
-	s.Check = equivalence.Check{Requests: c.names(), VerifyRequests: c.Baseline, Serial: s.next, Blame: s.blame}
+	s.Check = equivalence.Check{Requests: c.requestNames(), VerifyRequests: c.Baseline, Serial: s.next, Blame: s.blame}
 	s.MeantToFail = slices.DeleteFunc(c.indexes(), func(i int) bool { return !c.Requests[i].MeantToFail })
 	return s
 }
@@ -134,25 +134,25 @@ func (s *Serial) obtain(p Plan) (equivalence.Run, error) {
 			s.c.complete(&run, p, s.c.Read)
 		}
 		return run, err
-	case own:
+	case thisProcess:
 		return s.c.execute([]Plan{p})[0], nil
 	case paired:
 		// Service.Quiet is the quiet period that the user has set. Without one, the runs watch for slow workers.
-		return s.c.getShared(pair(p, len(s.c.Requests), s.c.Data.Service.Quiet == 0))
+		return s.c.getShared(pairedPlans(p, len(s.c.Requests), s.c.Data.Service.Quiet == 0))
 	default:
 		return s.c.getShared([]Plan{p}, 0)
 	}
 }
 
-// pair returns the plans of all runs that share a cluster with p (see paired), and the index of p among them. With
-// watches, one of the two paired clusters sets Plan.Watch on its last run, to detect slow background workers.
-func pair(p Plan, requests int, watches bool) (plans []Plan, index int) {
+// pairedPlans returns the plans of all runs that share a cluster with p (see paired), and the index of p among them.
+// With watches, one of the two paired clusters sets Plan.Watch on its last run, to detect slow background workers.
+func pairedPlans(p Plan, requests int, watches bool) (plans []Plan, index int) {
 	kinds := []equivalence.Repetition{equivalence.Shifted, equivalence.Plain, equivalence.Plain}
 	if p.Watch {
 		p.Order, p.Number = slices.Sorted(slices.Values(p.Order)), len(kinds)
 	}
 	// A Prompt run reads the data without waiting for background work.
-	if p.Number > len(kinds) || p.Number == 0 && p.Latency > 0 || p.Kind == equivalence.Prompt {
+	if p.Number > len(kinds) || p.Number == 0 && p.Latency > 0 || p.Kind == equivalence.WithoutWaiting {
 		return []Plan{p}, 0
 	}
 	first, opposite := p.Order, slices.Clone(p.Order)
@@ -215,7 +215,7 @@ func (c *Check) complete(run *equivalence.Run, p Plan, read func(*equivalence.Ru
 		run.Busy = Timed(func() { c.sendPlanned(p, run.Responses) })
 		time.Sleep(ShortWait)
 	})
-	if p.Kind == equivalence.Prompt {
+	if p.Kind == equivalence.WithoutWaiting {
 		read = c.Read
 	}
 	read(run)
@@ -224,7 +224,7 @@ func (c *Check) complete(run *equivalence.Run, p Plan, read func(*equivalence.Ru
 	}
 }
 
-func (c *Check) names() (names []string) {
+func (c *Check) requestNames() (names []string) {
 	for _, request := range c.Requests {
 		names = append(names, request.Name)
 	}

@@ -36,7 +36,7 @@ func (c *Check) getShared(plans []Plan, index int) (equivalence.Run, error) {
 	})
 	var result sharedResult
 	if reply.Absent || json.Unmarshal(reply.Output, &result) != nil || len(result.Runs) < len(plans) ||
-		!slices.Equal(result.Requests, c.names()) {
+		!slices.Equal(result.Requests, c.requestNames()) {
 		return equivalence.Run{}, errNotShared
 	}
 	return result.Runs[index], nil
@@ -53,7 +53,7 @@ func (c *Check) computeShared(task control.SharedTask) {
 	c.setReporting(control.Mute) // leaves the SQL statements of these runs out of reports
 	c.Data.SetUnread(key.Unread)
 	c.quiet = key.Quiet
-	text, err := json.Marshal(sharedResult{c.names(), c.execute(key.Plans)})
+	text, err := json.Marshal(sharedResult{c.requestNames(), c.execute(key.Plans)})
 	if err == nil && len(text) <= control.MaxShared {
 		_ = os.WriteFile(task.File, text, 0o600) // Without the file, each run makes serial runs of its own.
 	}

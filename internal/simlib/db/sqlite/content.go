@@ -85,7 +85,7 @@ func (s *Server) Read(d Disk, isWanted func(Table) bool) (Content, error) {
 		}
 		table := tableOf(t)
 		if t.HasRowID() && t.Owner == "" {
-			c.Sequences[t.Name+equivalence.Recycled] = t.LastRowID
+			c.Sequences[t.Name+equivalence.RowIDSuffix] = t.LastRowID
 		}
 		if !isWanted(table) {
 			table.Rows = nil

@@ -53,7 +53,7 @@ func parseColumn(sql string, part words, isStrict bool) Column {
 	}
 	for i, w := range part {
 		if w.is("default") && !part.at(i-1).is("set") { // A foreign key may have ON DELETE SET DEFAULT.
-			c.missing = c.affinity.defaultOf(sql, part[i+1:].unwrapped(sql))
+			c.defaultValue = c.affinity.defaultOf(sql, part[i+1:].unwrapped(sql))
 		}
 	}
 	return c

@@ -32,10 +32,10 @@ var (
 
 // The offsets of fields in the header of a database.
 const (
-	pageSizeField, versionsField, reservedField   = 16, 18, 20
-	changesField, pagesField, cookieField         = 24, 28, 40
-	autoVacuumField, encodingField, vacuumsField  = 52, 56, 64
-	validForField, headerSize, minUsable, maxSize = 92, 100, 480, 1 << 16
+	pageSizeField, versionsField, reservedField            = 16, 18, 20
+	changesField, pagesField, schemaCookieField            = 24, 28, 40
+	autoVacuumField, encodingField, incrementalVacuumField = 52, 56, 64
+	validForField, headerSize, minUsable, maxSize          = 92, 100, 480, 1 << 16
 )
 
 var be = binary.BigEndian
@@ -53,8 +53,8 @@ func (m Image) pageSize() int {
 	return maxSize
 }
 
-// usable returns the size of a page without the bytes that are reserved at its end.
-func (m Image) usable() int { return m.pageSize() - int(m[reservedField]) }
+// usableSize returns the size of a page without the bytes that are reserved at its end.
+func (m Image) usableSize() int { return m.pageSize() - int(m[reservedField]) }
 
 func (m Image) check() error {
 	switch {
@@ -62,7 +62,7 @@ func (m Image) check() error {
 		return nil
 	case len(m) < headerSize || !bytes.HasPrefix(m, []byte(Magic)):
 		return ErrNoDatabase
-	case bits.OnesCount(uint(m.pageSize())) != 1 || m.usable() < minUsable || len(m)%m.pageSize() != 0:
+	case bits.OnesCount(uint(m.pageSize())) != 1 || m.usableSize() < minUsable || len(m)%m.pageSize() != 0:
 		return errDamaged
 	}
 	return nil
@@ -181,11 +181,11 @@ func (f Files) Replaced(content Image) (Files, error) {
 	m.setField(changesField, current.field(changesField)+1)
 	m.setField(validForField, m.field(changesField))
 	m.setField(pagesField, uint32(len(m)/m.pageSize()))
-	m.setField(cookieField, current.field(cookieField))
+	m.setField(schemaCookieField, current.field(schemaCookieField))
 	before, errBefore := current.Schema()
 	after, errAfter := m.Schema()
 	if !slices.Equal(before, after) {
-		m.setField(cookieField, m.field(cookieField)+1)
+		m.setField(schemaCookieField, m.field(schemaCookieField)+1)
 	}
 	replaced := Files{Main: m}
 	if len(f.LogIndex) > 0 { // A connection that finds the index zeroed rebuilds it from the log.

@@ -14,17 +14,17 @@ type Column struct {
 	Key     bool // whether the column is a part of the primary key
 	IsRowID bool // whether the column is the INTEGER PRIMARY KEY
 
-	affinity   affinity
-	mayBeRowID bool // whether its type is exactly INTEGER, without PRIMARY KEY DESC
-	collation  string
-	missing    Value // the value in rows from before ALTER TABLE ADD COLUMN
+	affinity     affinity
+	mayBeRowID   bool // whether its type is exactly INTEGER, without PRIMARY KEY DESC
+	collation    string
+	defaultValue Value // the value in rows from before ALTER TABLE ADD COLUMN
 }
 
 // layout says how the records of a table are read.
 type layout struct {
-	columns []Column
-	stored  []int    // the indexes of the columns, in the order of a record
-	parents []string // the tables to which its foreign keys refer
+	columns     []Column
+	recordOrder []int    // the indexes of the columns, in the order of a record
+	parents     []string // the tables to which its foreign keys refer
 	// autoincrementAt is the offset in the SQL at which AUTOINCREMENT could be added, or 0.
 	autoincrementAt int
 }
@@ -37,8 +37,8 @@ type word struct {
 
 type words []word
 
-// split divides the SQL between two offsets at its commas.
-func split(sql string, from, to int) []words {
+// splitAtCommas divides the SQL between two offsets at its commas.
+func splitAtCommas(sql string, from, to int) []words {
 	dialect := sqltext.SQLite()
 	parts, depth, opened := []words{nil}, 0, 0
 	for at := from; at < to; {
@@ -93,7 +93,7 @@ func (w word) items(sql string) []words {
 	if !w.isList() {
 		return nil
 	}
-	return split(sql, w.end-len(w.text)+1, w.end-1)
+	return splitAtCommas(sql, w.end-len(w.text)+1, w.end-1)
 }
 
 func (w word) unquoted() string {
@@ -135,7 +135,7 @@ type keyPart struct {
 
 // parseTable takes from CREATE TABLE what the file has nowhere else: the names, types and defaults of the columns.
 func parseTable(sql string, s storage) (l layout) {
-	outer := slices.Concat(split(sql, 0, len(sql))...)
+	outer := slices.Concat(splitAtCommas(sql, 0, len(sql))...)
 	var keys []keyPart
 	for _, part := range outer.at(slices.IndexFunc(outer, word.isList)).items(sql) {
 		switch key := part.from("primary"); {
@@ -164,12 +164,12 @@ func parseTable(sql string, s storage) (l layout) {
 	for i, k := range keys {
 		l.columns[k.column].Key, l.columns[k.column].IsRowID = true, isRowID
 		if !s.hasRowIDs && !slices.Contains(keys[:i], k) {
-			l.stored = append(l.stored, k.column)
+			l.recordOrder = append(l.recordOrder, k.column)
 		}
 	}
 	for i := range l.columns {
-		if !slices.Contains(l.stored, i) {
-			l.stored = append(l.stored, i)
+		if !slices.Contains(l.recordOrder, i) {
+			l.recordOrder = append(l.recordOrder, i)
 		}
 	}
 	if !isRowID || hasAutoincrement(sql) {

@@ -102,7 +102,7 @@ func ownerOf(schema []Object, t Table) string {
 		if !o.IsVirtual() {
 			continue
 		}
-		module := split(o.SQL, 0, len(o.SQL))[0].from("using").at(1).unquoted()
+		module := splitAtCommas(o.SQL, 0, len(o.SQL))[0].from("using").at(1).unquoted()
 		for _, shadow := range shadowTables(lower(module)) {
 			if strings.HasPrefix(signature, o.Name+shadow) {
 				return o.Name
@@ -128,9 +128,9 @@ func (r *treeReader) table(schema []Object, o Object) Table {
 	t := Table{Name: o.Name, Columns: l.columns, Parents: l.parents}
 	r.walk(uint32(o.root), func(rowID int64, record []Value) {
 		row := make([]Value, len(l.columns))
-		for at, i := range l.stored {
+		for at, i := range l.recordOrder {
 			c := l.columns[i]
-			row[i] = c.missing
+			row[i] = c.defaultValue
 			if at < len(record) {
 				row[i] = record[at]
 			}
@@ -173,7 +173,7 @@ func (m Image) WithShiftedRowIDs() (Image, error) {
 	schema, _ := m.Schema() // Tables has already read the schema without an error.
 	m = bytes.Clone(m)
 	m.setField(autoVacuumField, 0) // Auto-vacuum's pointer maps would lack the new pages.
-	m.setField(vacuumsField, 0)
+	m.setField(incrementalVacuumField, 0)
 	schema = slices.DeleteFunc(schema, func(o Object) bool { return o.Name == sequenceTable })
 	root := m.addPage()
 	m.writeTree(root, sequences)

@@ -36,9 +36,9 @@ func (r *treeReader) page(number uint32) []byte {
 	r.visits++
 	if number == 0 || int(number) > len(r.Image)/size || r.visits > len(r.Image)/size {
 		r.err = errDamaged
-		return make([]byte, r.usable())
+		return make([]byte, r.usableSize())
 	}
-	return r.Image[int(number-1)*size:][:r.usable()]
+	return r.Image[int(number-1)*size:][:r.usableSize()]
 }
 
 // walk visits the records of a tree in order. The tree of a table WITHOUT ROWID has records in its inner pages, too.
@@ -84,7 +84,7 @@ func headerOffset(page uint32) int {
 
 // localSize returns how many bytes of a payload are in its cell. The remaining bytes are in a chain of overflow pages.
 func (m Image) localSize(size int, kind byte) int {
-	usable := m.usable()
+	usable := m.usableSize()
 	most, least := (usable-12)*64/255-23, (usable-12)*32/255-23
 	if kind&hasRowIDs != 0 {
 		most = usable - 35
@@ -237,7 +237,7 @@ func (m *Image) addPage() uint32 {
 
 // writePage fills a page of a table's tree with cells that fit. last is the last child of an inner page.
 func (m Image) writePage(number uint32, cells [][]byte, last uint32) {
-	page := m[int(number-1)*m.pageSize():][:m.usable()]
+	page := m[int(number-1)*m.pageSize():][:m.usableSize()]
 	head, end := page[headerOffset(number):], len(page)
 	clear(head)
 	pointers := head[leafHeader:]
@@ -258,7 +258,7 @@ func (m Image) writePage(number uint32, cells [][]byte, last uint32) {
 func (m *Image) leafCell(rowID int, record []byte) []byte {
 	local := m.localSize(len(record), leafPage)
 	cell := append(appendVarint(appendVarint(nil, len(record)), rowID), record[:local]...)
-	parts := slices.Collect(slices.Chunk(record[local:], m.usable()-4))
+	parts := slices.Collect(slices.Chunk(record[local:], m.usableSize()-4))
 	for i, part := range parts {
 		number := m.addPage()
 		page := (*m)[len(*m)-m.pageSize():]
@@ -286,12 +286,12 @@ func (m *Image) writeTree(root uint32, rows [][]Value) {
 	}
 	for i, row := range rows {
 		cell := m.leafCell(i+1, m.encodeRecord(row))
-		if used+len(cell)+2 > m.usable() {
+		if used+len(cell)+2 > m.usableSize() {
 			endLeaf(i)
 		}
 		cells, used = append(cells, cell), used+len(cell)+2
 	}
-	if children == nil && headerOffset(root)+used <= m.usable() {
+	if children == nil && headerOffset(root)+used <= m.usableSize() {
 		m.writePage(root, cells, 0)
 		return
 	}

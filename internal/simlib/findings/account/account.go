@@ -40,8 +40,8 @@ type Gap struct {
 	Remedy string `json:"remedy"`
 }
 
-// OfAside returns the account of some runs that were all set aside for one reason.
-func OfAside(reason Reason, runs int) Account {
+// OfSetAside returns the account of some runs that were all set aside for one reason.
+func OfSetAside(reason Reason, runs int) Account {
 	a := Account{Started: runs}
 	a.SetAside(reason, runs)
 	return a
@@ -93,8 +93,8 @@ func (a Account) Plus(more Account) Account {
 	return a
 }
 
-// Confirm returns the account with the runs of a reason counted as failed.
-func (a Account) Confirm(reason Reason) Account {
+// CountAsFailed returns the account with the runs of a reason counted as failed.
+func (a Account) CountAsFailed(reason Reason) Account {
 	a.Failed += a.remove(reason)
 	return a
 }

@@ -101,9 +101,9 @@ type Outcome uint8
 
 // The outcomes.
 const (
-	Stands  Outcome = iota // The control run has the failure, too.
-	Gone                   // The control run has ended without the failure.
-	Unclear                // The control run has no result.
+	StillFails Outcome = iota // The control run has the failure, too.
+	Gone                      // The control run has ended without the failure.
+	Unclear                   // The control run has no result.
 )
 
 // GoneIf returns Gone or Stands.
@@ -111,7 +111,7 @@ func GoneIf(isGone bool) Outcome {
 	if isGone {
 		return Gone
 	}
-	return Stands
+	return StillFails
 }
 
 // Results has the outcomes of the control runs that were made for a failure.
@@ -158,7 +158,7 @@ func Judge(f Facts, results Results) Ruling {
 func (r Results) excuse(applies bool, c Control, cause Cause, mustRecur bool) Ruling {
 	outcome, isMade := r[c]
 	switch again, isRepeated := r[Unchanged]; {
-	case !applies, isMade && outcome == Stands:
+	case !applies, isMade && outcome == StillFails:
 		return Ruling{}
 	case !isMade:
 		return Ruling{Next: c}
@@ -222,13 +222,13 @@ func (r Results) note(g Generated) Ruling {
 	// Each call names a property of the program, the note that it may get, and the control runs that must confirm the
 	// note.
 	return cmp.Or(
-		noteIf(g.Endless, KeepsRunning, condition{Sequentially, Stands}),
+		noteIf(g.Endless, KeepsRunning, condition{Sequentially, StillFails}),
 		noteIf(g.Endless, KeepsRunning, condition{Sequentially, Unclear}),
-		noteIf(g.Endless, SpinsInWait, condition{TimingCalls, Stands}),
+		noteIf(g.Endless, SpinsInWait, condition{TimingCalls, StillFails}),
 		noteIf(g.Endless, NeedsOthers, condition{WithMoreSteps, Gone}),
 		noteIf(g.HasObservers, Observed, condition{WithoutObservers, Gone}),
-		noteIf(g.ClosesLate, LateClose, condition{ClosingFirst, Stands}, condition{WithoutClosing, Gone}),
-		noteIf(g.Crashes, Sequential, condition{Sequentially, Stands}, condition{WithoutRepeats, Gone}),
+		noteIf(g.ClosesLate, LateClose, condition{ClosingFirst, StillFails}, condition{WithoutClosing, Gone}),
+		noteIf(g.Crashes, Sequential, condition{Sequentially, StillFails}, condition{WithoutRepeats, Gone}),
 	)
 }
 

@@ -14,7 +14,7 @@ import (
 // TestRulings runs scripts that check whether a failure counts or is set aside. A script has the Facts of a failure as
 // JSON, and then a line for each control run that Judge must ask for, with its outcome.
 func TestRulings(t *testing.T) {
-	outcomes := map[string]Outcome{"fails": Stands, "passes": Gone, "has no result": Unclear}
+	outcomes := map[string]Outcome{"fails": StillFails, "passes": Gone, "has no result": Unclear}
 	timeouts := strings.NewReplacer("explains", fmt.Sprint(TimeoutExplains), "may explain",
 		fmt.Sprint(TimeoutMayExplain))
 	datadriven.RunTest(t, "testdata/rulings.txt", func(t *testing.T, d *datadriven.TestData) string {
@@ -48,7 +48,7 @@ func TestNoFactsExcuseAFailureWithoutAControlRun(t *testing.T) {
 		asked, hasPassed := map[Control]bool{}, false
 		reason := Decide(facts, func(c Control) Outcome {
 			require.False(t, asked[c], "%s is made twice", c)
-			outcome := rapid.SampledFrom([]Outcome{Stands, Stands, Stands, Stands, Gone, Unclear}).Draw(t, string(c))
+			outcome := rapid.SampledFrom([]Outcome{StillFails, StillFails, StillFails, StillFails, Gone, Unclear}).Draw(t, string(c))
 			asked[c], hasPassed = true, hasPassed || outcome == Gone
 			return outcome
 		})

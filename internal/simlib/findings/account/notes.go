@@ -28,8 +28,8 @@ const (
 		"may not be allowed"
 )
 
-// notes returns all reasons for a note, for the manual.
-func notes() []Reason {
+// noteReasons returns all reasons for a note, for the manual.
+func noteReasons() []Reason {
 	return []Reason{
 		Unpromised, DeniedUse, Restricted, Aliased, Setter, Unlocked, Global,
 		Unread, Unreleased, OurLeak, Observed, KeepsRunning, SpinsInWait, NeedsOthers,

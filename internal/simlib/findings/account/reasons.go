@@ -20,21 +20,21 @@ const (
 	Refused      Reason = "needed what is not simulated"
 	RefusedWrite Reason = "tried to change a file of the user"
 
-	NoResult      Reason = "ended without a result"
-	TimedOut      Reason = "timed out"
-	NoTurn        Reason = "did not end in time"
-	NotRepeated   Reason = "failed but did not fail again"
-	Unconfirmed   Reason = "failed and could not be repeated"
-	AlwaysFails   Reason = "failed under every schedule"
-	AlwaysPanics  Reason = "had an operation that always panics"
-	AfterRefusal  Reason = "failed after a refusal"
-	NeverPassed   Reason = "failed in a loop that never passed"
-	ShortWorkload Reason = "failed only after a short workload"
-	BrokenPackage Reason = "ended before the tests of a package"
-	WithSockets   Reason = "failed only with real sockets"
-	Diverged      Reason = "differed when repeated"
-	NearReplay    Reason = "failed beside a replay that passed"
-	MayFail       Reason = "had a refused write that may hide a failure"
+	NoResult       Reason = "ended without a result"
+	TimedOut       Reason = "timed out"
+	NotEndedInTime Reason = "did not end in time"
+	NotRepeated    Reason = "failed but did not fail again"
+	Unconfirmed    Reason = "failed and could not be repeated"
+	AlwaysFails    Reason = "failed under every schedule"
+	AlwaysPanics   Reason = "had an operation that always panics"
+	AfterRefusal   Reason = "failed after a refusal"
+	NeverPassed    Reason = "failed in a loop that never passed"
+	ShortWorkload  Reason = "failed only after a short workload"
+	BrokenPackage  Reason = "ended before the tests of a package"
+	WithSockets    Reason = "failed only with real sockets"
+	Diverged       Reason = "differed when repeated"
+	NearReplay     Reason = "failed beside a replay that passed"
+	MayFail        Reason = "had a refused write that may hide a failure"
 )
 
 // A Cause is why a failure does not affect the verdict. It is a separate type from Reason, so that callers cannot set a
@@ -118,7 +118,7 @@ func table() []row {
 
 		{NoResult, Doubtful, "The output names the error."},
 		{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
-		{NoTurn, Doubtful, "No run of the test has ended within the ten minutes of a search without `--for`. Look " +
+		{NotEndedInTime, Doubtful, "No run of the test has ended within the ten minutes of a search without `--for`. Look " +
 			"for an endless loop, use `--skip`, or choose the time with `--for`."},
 		{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file. Try `--parallel 1`."},
 		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made, as for a service that crashes " +

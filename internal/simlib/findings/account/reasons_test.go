@@ -32,7 +32,7 @@ func TestThePageOfReasonsIsFresh(t *testing.T) {
 			}
 		}
 	}
-	for _, note := range notes() {
+	for _, note := range noteReasons() {
 		require.Equal(t, Doubtful, note.Effect())
 	}
 	if need.Write() {

@@ -9,10 +9,10 @@ import (
 
 // clock is the state of a node's clocks after an event.
 type clock struct {
-	at, node  int           // the indexes of the event and of the node
-	offset    time.Duration // how far the wall clock is off at that event
-	wallPPM   int64         // how much the wall clock is too fast, in parts per million
-	steadyPPM int64         // the same for the monotonic clock
+	at, node     int           // the indexes of the event and of the node
+	offset       time.Duration // how far the wall clock is off at that event
+	wallPPM      int64         // how much the wall clock is too fast, in parts per million
+	monotonicPPM int64         // the same for the monotonic clock
 }
 
 // findClocks fills s.clocks from the events that set a node's clock offset or drift.
@@ -43,6 +43,6 @@ func (c *clock) apply(change eventtext.Clock) {
 	case eventtext.WallDrift:
 		c.wallPPM = change.PPM
 	case eventtext.MonotonicDrift:
-		c.steadyPPM = change.PPM
+		c.monotonicPPM = change.PPM
 	}
 }

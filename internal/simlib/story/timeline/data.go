@@ -95,7 +95,7 @@ func newData(runStory story.Story, file explore.File) data {
 	omitted := max(0, len(rows)-maxEvents)
 	s := newScene(rows[omitted:], runStory.Outcome.Failure.Who)
 	d := data{
-		Head: newHead(runStory, file), Nodes: s.nodes, Decides: append([][2]int{}, s.decides...),
+		Head: newHead(runStory, file), Nodes: s.nodes, Decides: append([][2]int{}, s.choiceEffects...),
 		Messages: make([][3]int, 0, len(s.messages)), Spans: []spanData{}, Clocks: [][5]int64{},
 		Choices: []choiceData{},
 	}
@@ -122,7 +122,7 @@ func newData(runStory story.Story, file explore.File) data {
 	}
 	for _, c := range s.clocks {
 		at, node := int64(c.at), int64(c.node)
-		d.Clocks = append(d.Clocks, [5]int64{at, node, int64(c.offset), c.wallPPM, c.steadyPPM})
+		d.Clocks = append(d.Clocks, [5]int64{at, node, int64(c.offset), c.wallPPM, c.monotonicPPM})
 	}
 	kept := file.Choices
 	if runStory.Shrunk > 0 {
@@ -200,7 +200,7 @@ func newHead(runStory story.Story, file explore.File) head {
 		Scenario: file.Scenario, Key: f.Key, Invariant: f.Invariant, Message: strings.Trim(f.Message, "\n"),
 		Who: f.Who, AtStep: f.Step, At: int64(f.At), Stack: f.Stack, Replay: runStory.Replay,
 		Build: strings.TrimSpace(strings.Join([]string{file.Go, file.Arch, file.Commit}, " ")),
-		Trace: file.TraceHash, Matters: runStory.Matters(), Origin: runStory.Origin(),
+		Trace: file.TraceHash, Matters: runStory.ChoicesLeftText(), Origin: runStory.Origin(),
 		Drawn: [][2]string{}, Faults: []string{},
 		// Flips has, for each choice, the result of the run without it.
 		Source: lines.NearestFirst(runStory.Outcome, runStory.Choices, runStory.Flips),

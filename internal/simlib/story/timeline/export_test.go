@@ -171,7 +171,7 @@ func TestChromeArrowsJoinTheSlicesOfMessages(t *testing.T) {
 }
 
 func TestChromeExportHasSpansWithDurations(t *testing.T) {
-	described, _ := staleLevel() // a small failing run with faults
+	described, _ := exampleFailure() // a small failing run with faults
 	var file struct {
 		TraceEvents []chromeEvent `json:"traceEvents"`
 	}
@@ -189,7 +189,7 @@ func TestChromeExportHasSpansWithDurations(t *testing.T) {
 }
 
 func TestJSONLinesExportHasTheTraceEvents(t *testing.T) {
-	described, _ := staleLevel()
+	described, _ := exampleFailure()
 	back, err := trace.Read(exported(t, "jsonl", described.Outcome.Trace))
 	require.NoError(t, err)
 	assert.Equal(t, described.Outcome.Trace, back)
@@ -198,9 +198,9 @@ func TestJSONLinesExportHasTheTraceEvents(t *testing.T) {
 func TestAnUnknownExportFormatListsTheKnownFormats(t *testing.T) {
 	require.EqualError(t, Export(&bytes.Buffer{}, "gif", explore.Outcome{}),
 		`export: no format "gif"; there are: chrome, jsonl, porcupine, shiviz`)
-	described, _ := staleLevel()
+	described, _ := exampleFailure()
 	for _, format := range slices.DeleteFunc(Formats(), func(f string) bool { return f == "porcupine" }) {
-		require.ErrorIs(t, Export(full{}, format, described.Outcome), errFull, format)
+		require.ErrorIs(t, Export(fullDiskWriter{}, format, described.Outcome), errFull, format)
 	}
 }
 

@@ -31,9 +31,9 @@ func (r *recorded) next(e *trace.Event) {
 	}
 }
 
-// staleLevel returns a small failing run that contains every kind of element of a timeline. The backpressure level of
-// the gate g1 rises to REJECT while its push task is delayed, and the task then pushes anyway.
-func staleLevel() (story.Story, explore.File) {
+// exampleFailure returns a small failing run that contains every kind of element of a timeline. The backpressure level
+// of the gate g1 rises to REJECT while its push task is delayed, and the task then pushes anyway.
+func exampleFailure() (story.Story, explore.File) {
 	const partition = "one-way partition: w1 > others, +10ms to +40ms"
 	r := &recorded{}
 	g1 := r.add(0, "g1", trace.Node, 0, "boot")

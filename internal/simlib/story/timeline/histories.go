@@ -48,11 +48,11 @@ func histories(o explore.Outcome, at anchors) []historyData {
 type part struct {
 	explore.Judged
 	linear.Part
-	name       string
-	callers    map[int]string // the names of the clients that have a name
-	operations []int          // the operations that are drawn, as indices of Judged.Operations
-	denied     []int          // operations that took effect although their responses deny it
-	omitted    int            // the number of operations that are not drawn
+	name          string
+	callers       map[int]string // the names of the clients that have a name
+	operations    []int          // the operations that are drawn, as indices of Judged.Operations
+	deniedEffects []int          // operations that took effect although their responses deny it
+	omitted       int            // the number of operations that are not drawn
 }
 
 func partsOf(judged explore.Judged) []part {
@@ -68,7 +68,7 @@ func partsOf(judged explore.Judged) []part {
 	}
 	parts = addUnexecuted(parts, judged)
 	if len(account.Denied) > 0 {
-		parts[len(parts)-1].denied = account.Denied
+		parts[len(parts)-1].deniedEffects = account.Denied
 	}
 	return parts
 }
@@ -96,7 +96,7 @@ func addUnexecuted(parts []part, judged explore.Judged) []part {
 // parts, and last the part with the operations that did not happen.
 func (p *part) rank() int {
 	switch {
-	case p.Broken != nil || len(p.denied) > 0:
+	case p.Broken != nil || len(p.deniedEffects) > 0:
 		return 0
 	case len(p.Part.Operations) == 0:
 		return 3
@@ -123,7 +123,7 @@ func (p *part) verdict() (verdict, why string) {
 	case p.Broken != nil:
 		caller := p.callers[p.Judged.Operations[p.Broken.Operation].Client]
 		verdict, why = "no order", race.Describe(p.Judged, p.Broken, caller)
-	case len(p.denied) > 0:
+	case len(p.deniedEffects) > 0:
 		verdict, why = "no order", "what its client was told had not happened took effect"
 	case n == 0:
 		verdict, why = "", "it has no place in any order"

@@ -278,5 +278,5 @@ func TestThePorcupineExportShowsTheNonLinearizableHistory(t *testing.T) {
 	assert.Contains(t, page.String(), "write 12345")
 
 	require.ErrorIs(t, Export(&page, "porcupine", explore.Outcome{}), ErrNoHistory)
-	require.ErrorIs(t, Export(full{}, "porcupine", o), errFull)
+	require.ErrorIs(t, Export(fullDiskWriter{}, "porcupine", o), errFull)
 }

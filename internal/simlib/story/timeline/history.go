@@ -38,10 +38,10 @@ type historyData struct {
 
 // marked is a mark (see historyData.Marks) before it is assigned to an event.
 type marked struct {
-	position int64 // in the history; see trace.Stamp
-	kind     markKind
-	nth      int // for a linearization point: its number in the order
-	of       int // the operation, by its index in the part
+	position       int64 // in the history; see trace.Stamp
+	kind           markKind
+	nth            int // for a linearization point: its number in the order
+	operationIndex int // the operation, by its index in the part
 }
 
 type markKind uint8
@@ -77,7 +77,7 @@ func (p *part) layOut(at anchors) historyData {
 	mark := func(stamp trace.Stamp, kind markKind, of int) {
 		if stamp.Position != 0 {
 			stamps[stamp.Position] = stamp
-			marks = append(marks, marked{position: stamp.Position, kind: kind, of: of})
+			marks = append(marks, marked{position: stamp.Position, kind: kind, operationIndex: of})
 		}
 	}
 	for n, i := range p.operations {
@@ -105,7 +105,7 @@ func (p *part) layOut(at anchors) historyData {
 // setContradiction sets the operations that contradict each other. p.Broken, if set, has the operation that no
 // linearization explains, and the operations that it conflicts with (With).
 func (h *historyData) setContradiction(p *part, place map[int]int) {
-	first, with := none, p.denied
+	first, with := none, p.deniedEffects
 	if p.Broken != nil {
 		first, with = p.Broken.Operation, p.Broken.With
 	} else if len(with) > 0 {
@@ -148,13 +148,13 @@ func (h *historyData) mark(marks []marked, stamps map[int64]trace.Stamp, at anch
 		before = event
 		switch m.kind {
 		case called:
-			h.Call[m.of] = i
+			h.Call[m.operationIndex] = i
 		case ended:
-			h.End[m.of] = i
+			h.End[m.operationIndex] = i
 		case seen:
-			h.Seen[m.of] = i
+			h.Seen[m.operationIndex] = i
 		case pointed:
-			h.Point[m.of], h.Order[m.of] = i, m.nth
+			h.Point[m.operationIndex], h.Order[m.operationIndex] = i, m.nth
 		}
 	}
 }

@@ -43,7 +43,7 @@ func (s *scene) marks(kept explore.Choices) []mark {
 				marks[i] |= notable
 			}
 		case trace.Note, trace.Log, trace.World:
-			if counts[race.Form(e.Text)] <= rareTimes {
+			if counts[race.WithoutNumbers(e.Text)] <= rareTimes {
 				marks[i] |= notable
 			}
 		case kindChoice:
@@ -100,9 +100,9 @@ func (s *scene) markCausalPast(marks []mark) {
 			}
 		}
 	}
-	for _, pair := range s.decides {
+	for _, pair := range s.choiceEffects {
 		// Most choices of the next task ("pick") and of delays are non-default, so they are not notable.
-		if near[pair[1]] && !s.events[pair[0]].isOf("pick", "delay") {
+		if near[pair[1]] && !s.events[pair[0]].isChoiceOfKind("pick", "delay") {
 			marks[pair[0]] |= notable
 		}
 	}
@@ -127,7 +127,7 @@ func (s *scene) textCounts() map[string]int {
 	times := map[string]int{}
 	for _, e := range s.events {
 		if e.Kind == trace.Note || e.Kind == trace.Log || e.Kind == trace.World {
-			times[race.Form(e.Text)]++
+			times[race.WithoutNumbers(e.Text)]++
 		}
 	}
 	return times

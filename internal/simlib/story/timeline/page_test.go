@@ -19,10 +19,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// page returns the HTML timeline of staleLevel, a small made-up failing run.
+// page returns the HTML timeline of exampleFailure, a small made-up failing run.
 func page(t *testing.T) string {
 	t.Helper()
-	described, file := staleLevel()
+	described, file := exampleFailure()
 	var out bytes.Buffer
 	require.NoError(t, WritePage(&out, described, file))
 	return out.String()
@@ -55,7 +55,7 @@ func TestPageHoldsTheRunAsData(t *testing.T) {
 	// These assertions must hold even if the golden data is rewritten.
 	var d data
 	require.NoError(t, json.Unmarshal(text, &d))
-	described, _ := staleLevel()
+	described, _ := exampleFailure()
 	events := newRows(described.Outcome.Trace, described.Outcome.Choices)
 	require.Len(t, d.At, len(events))
 	at, step := int64(0), int64(0)
@@ -77,7 +77,7 @@ func TestPageHoldsTheRunAsData(t *testing.T) {
 
 // A scene is the layout of a run. A span in it is a time in which a fault lasts, or a node is down or paused.
 func TestSceneHasSpansWithTheirAffectedNodes(t *testing.T) {
-	described, _ := staleLevel()
+	described, _ := exampleFailure()
 	s := newScene(newRows(described.Outcome.Trace, nil), "g1/push")
 	names := func(nodes []int) (list []string) {
 		for _, node := range nodes {
@@ -203,22 +203,22 @@ func TestPageLoadsNoExternalResources(t *testing.T) {
 }
 
 func TestNoPageWithoutAFailureOrATrace(t *testing.T) {
-	described, file := staleLevel()
+	described, file := exampleFailure()
 	failure := described.Outcome.Failure
 	described.Outcome.Failure = nil
 	require.ErrorContains(t, WritePage(&bytes.Buffer{}, described, file), "did not fail")
 	described.Outcome.Failure, described.Outcome.Trace = failure, nil
 	require.ErrorContains(t, WritePage(&bytes.Buffer{}, described, file), "kept no trace")
-	described, file = staleLevel()
-	require.ErrorIs(t, WritePage(full{}, described, file), errFull)
+	described, file = exampleFailure()
+	require.ErrorIs(t, WritePage(fullDiskWriter{}, described, file), errFull)
 }
 
 var errFull = errors.New("disk full")
 
-// full is a writer that fails like a full disk.
-type full struct{}
+// fullDiskWriter is a writer that fails like a full disk.
+type fullDiskWriter struct{}
 
-func (full) Write([]byte) (int, error) { return 0, errFull }
+func (fullDiskWriter) Write([]byte) (int, error) { return 0, errFull }
 
 func TestScriptsLookUpOnlyElementIDsThatExist(t *testing.T) {
 	text, err := assets.ReadFile("assets/page.html")
@@ -237,7 +237,7 @@ func TestScriptsLookUpOnlyElementIDsThatExist(t *testing.T) {
 
 // Head.Anchor is the event at which the failure shows in the view of the selected events, or none without that view.
 func TestOnlyThePageOfAShrunkFailureOpensOnItsSelectedEvents(t *testing.T) {
-	described, file := staleLevel()
+	described, file := exampleFailure()
 	require.Equal(t, none, newData(described, file).Head.Anchor)
 
 	described.Shrunk, described.Choices = 4, file.Choices
@@ -254,7 +254,7 @@ func TestOnlyThePageOfAShrunkFailureOpensOnItsSelectedEvents(t *testing.T) {
 }
 
 func TestPageOpensAtTheEarliestOperationInvolved(t *testing.T) {
-	described, file := staleLevel()
+	described, file := exampleFailure()
 	require.Zero(t, newData(described, file).Head.Earliest)
 	for i, text := range []string{"write 7 begins at b", "a read begins at c"} {
 		e := &described.Outcome.Trace[3+i]

@@ -131,8 +131,8 @@ func choiceRow(events []trace.Event, p placed) row {
 	return row{e, p.choices}
 }
 
-// isOf reports whether the row is a choice of one of these kinds.
-func (r row) isOf(kinds ...string) bool {
+// isChoiceOfKind reports whether the row is a choice of one of these kinds.
+func (r row) isChoiceOfKind(kinds ...string) bool {
 	if r.Kind != kindChoice {
 		return false
 	}

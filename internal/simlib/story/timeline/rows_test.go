@@ -81,7 +81,7 @@ func lastRowOf(rows []row, n int) int {
 
 // TestEqualDescriptionsAreOneRow checks that choices with the same time, lane and text share one row of the timeline.
 func TestEqualDescriptionsAreOneRow(t *testing.T) {
-	described, _ := staleLevel() // a small sample of a failing run
+	described, _ := exampleFailure() // a small sample of a failing run
 	var shown [][]string
 	for _, r := range newRows(described.Outcome.Trace, described.Outcome.Choices) {
 		if r.Kind == kindChoice {

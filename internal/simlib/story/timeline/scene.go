@@ -18,11 +18,11 @@ type scene struct {
 	laneOf []int    // by event: the lane on which it is drawn
 	cause  []int    // by event: the event that has caused it
 
-	messages []message
-	spans    []span // intervals that are drawn across several events
-	clocks   []clock
-	decides  [][2]int // a choice, and the event that it affected
-	failed   int      // the event of the failure
+	messages      []message
+	spans         []span // intervals that are drawn across several events
+	clocks        []clock
+	choiceEffects [][2]int // a choice, and the event that it affected
+	failed        int      // the event of the failure
 
 	nodeIndex, laneIndex map[string]int
 }
@@ -159,12 +159,12 @@ func (s *scene) findDecisions() {
 		case trace.Step:
 			next[s.laneOf[i]] = i
 		case kindChoice:
-			if step, known := next[s.laneOf[i]]; known && s.events[i].isOf("pick", "stall") {
-				s.decides = append(s.decides, [2]int{i, step})
+			if step, known := next[s.laneOf[i]]; known && s.events[i].isChoiceOfKind("pick", "stall") {
+				s.choiceEffects = append(s.choiceEffects, [2]int{i, step})
 			} else if s.cause[i] != none {
-				s.decides = append(s.decides, [2]int{i, s.cause[i]})
+				s.choiceEffects = append(s.choiceEffects, [2]int{i, s.cause[i]})
 			}
 		}
 	}
-	slices.Reverse(s.decides)
+	slices.Reverse(s.choiceEffects)
 }

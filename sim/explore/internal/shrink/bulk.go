@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Limits of removeBulk. It applies to schedules with more than bulkAbove choices, which take so long to run that
+// Limits of removeBulk. It applies to schedules with more than bulkThreshold choices, which take so long to run that
 // shrinking often has time for only a few dozen runs. It ends once at most bulkUntil choices are left. It divides a run
 // into bulkParts ranges.
 const (
-	bulkAbove = 4096
-	bulkUntil = earlyAbove // 128 choices
-	bulkParts = 16
+	bulkThreshold = 4096
+	bulkUntil     = earlyAbove // 128 choices
+	bulkParts     = 16
 )
 
 // removeBulk removes most choices of a large schedule in few runs. It first tries keeping only the configuration and
@@ -21,7 +21,7 @@ func (s *search) removeBulk() {
 	if s.firstFailing([]schedule{s.best}) < 0 { // this also finds the order in which the choices are made
 		return
 	}
-	if s.firstFailing([]schedule{s.best.where(entry.isEnvironment)}) >= 0 {
+	if s.firstFailing([]schedule{s.best.where(entry.isConfigOrFault)}) >= 0 {
 		return
 	}
 	byKind := groupBy(s.best, func(e entry) kind { return e.stream.kind })
@@ -31,7 +31,7 @@ func (s *search) removeBulk() {
 			s.firstFailing([]schedule{s.best.without(group)})
 		}
 	}
-	for before := 2 * len(s.best); len(s.best) > bulkUntil && len(s.best) <= before*3/4 && !s.spent(); {
+	for before := 2 * len(s.best); len(s.best) > bulkUntil && len(s.best) <= before*3/4 && !s.isBudgetSpent(); {
 		before = len(s.best)
 		s.removeBeginning()
 		parts := slices.Collect(slices.Chunk(s.inOrder(), max(1, len(s.best)/bulkParts)))

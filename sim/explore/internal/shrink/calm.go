@@ -22,7 +22,7 @@ const (
 func (s *search) failCalmly() bool {
 	// The kinds after seed are delays, stalls and picks of tasks.
 	timing := len(s.best.where(func(e entry) bool { return e.stream.kind > seed }))
-	if timing <= calmAbove || !s.best.hasNemesis() && timing <= lateAbove {
+	if timing <= calmAbove || !s.best.hasNemesis() && timing <= largeAbove {
 		return false
 	}
 	found, ok := s.findCalm(len(s.best), s.HalfSpent)
@@ -52,7 +52,7 @@ func (s *search) retryCalmly() {
 
 // findCalm returns a calm schedule that fails like the original, and has fewer choices than a limit.
 func (s *search) findCalm(limit int, spent func(runs int) bool) (schedule, bool) {
-	environment := s.best.where(entry.isEnvironment)
+	environment := s.best.where(entry.isConfigOrFault)
 	variants := []redrawn{faultsRedrawn, kindsRedrawn}
 	if !environment.hasNemesis() {
 		variants = []redrawn{kindsRedrawn, stallsRedrawn}

@@ -6,10 +6,10 @@ import (
 )
 
 // These are the limits of failLate. It tries lateSeeds seeds for each step at which the random choices begin. It
-// applies only to failures with more than lateAbove choices, because smaller failures shrink quickly without it.
+// applies only to failures with more than largeAbove choices, because smaller failures shrink quickly without it.
 const (
-	lateSeeds = 10
-	lateAbove = 256
+	lateSeeds  = 10
+	largeAbove = 256
 )
 
 // failLate searches for the same failure in runs that make default choices until shortly before the failing
@@ -17,10 +17,10 @@ const (
 // the recorded schedule shifts everything that follows, so it hardly shrinks. But it may also happen in a
 // default run with only a few late choices. Faults and configuration are kept.
 func (s *search) failLate() {
-	environment := s.best.where(entry.isEnvironment)
+	environment := s.best.where(entry.isConfigOrFault)
 	for _, percent := range [...]uint64{98, 95, 90, 80, 60} {
 		for first := 1; first <= lateSeeds; first += s.Parallel {
-			if len(s.best) <= lateAbove || s.spent() {
+			if len(s.best) <= largeAbove || s.isBudgetSpent() {
 				return
 			}
 			if s.randomAfter(s.Step*percent/100, environment, first) {

@@ -33,14 +33,14 @@ func (s *search) replaceManyByLongWait() bool {
 // task or a message. If the configuration takes rare branches, it first tries without them. The candidates for the
 // delay are the streams that the failure still needs, and the task that the failure names.
 func (s *search) replaceAllByLongWait(maxRuns int) bool {
-	environment := s.best.where(entry.isEnvironment)
+	environment := s.best.where(entry.isConfigOrFault)
 	common := environment.where(func(e entry) bool { return !strings.HasPrefix(e.stream.name, "config rare ") })
 	return len(common) < len(environment) && s.addLongWait(common, maxRuns) || s.addLongWait(environment, maxRuns)
 }
 
 // addLongWait tries one long wait in addition to the given choices.
 func (s *search) addLongWait(environment schedule, maxRuns int) bool {
-	if len(s.best) <= len(environment)+1 || s.spent() {
+	if len(s.best) <= len(environment)+1 || s.isBudgetSpent() {
 		return false
 	}
 	run := newObserver(environment)
@@ -50,7 +50,7 @@ func (s *search) addLongWait(environment schedule, maxRuns int) bool {
 		return s.firstFailing([]schedule{environment}) >= 0
 	}
 	var candidates []schedule
-	for _, wait := range sample(s.maxWaits(run.similar(s.suspects())), maxRuns) {
+	for _, wait := range sample(s.maxWaits(run.similarStreams(s.suspects())), maxRuns) {
 		candidates = append(candidates, environment.with(wait))
 	}
 	return s.firstFailing(candidates) >= 0
@@ -73,7 +73,7 @@ func (s *search) suspects() []string {
 // replacePairByLongWait gives one choice the largest answer and another one the default, so that one long wait
 // replaces several.
 func (s *search) replacePairByLongWait() bool {
-	if len(s.best) < 2 || len(s.best) > pairsBelow || s.spent() {
+	if len(s.best) < 2 || len(s.best) > pairsBelow || s.isBudgetSpent() {
 		return false
 	}
 	run := newObserver(s.best)

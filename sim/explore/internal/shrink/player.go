@@ -119,9 +119,9 @@ func (o *observer) Choose(c choice.Choice) int {
 	return o.player.Choose(c)
 }
 
-// similar returns the streams that have one of the given names, or a name that differs in one part at most: in a run
-// with other random numbers, a job has another name but does the same work.
-func (o *observer) similar(names []string) []questions {
+// similarStreams returns the streams that have one of the given names, or a name that differs in one part at most: in a
+// run with other random numbers, a job has another name but does the same work.
+func (o *observer) similarStreams(names []string) []questions {
 	var found []questions
 	for name, q := range o.seen {
 		if slices.ContainsFunc(names, func(given string) bool { return similarNames(given, name) }) {

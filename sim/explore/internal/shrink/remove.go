@@ -6,12 +6,12 @@ import "slices"
 // series of related choices, such as the delays of one task. An answer is the alternative that a choice has taken; 0 is
 // the default. s.best is the smallest failing schedule so far.
 func (s *search) removeFinely() {
-	for before := -1; before != len(s.best) && !s.spent(); {
+	for before := -1; before != len(s.best) && !s.isBudgetSpent(); {
 		before = len(s.best)
-		s.remove(groupBy(s.best.where(entry.isEnvironment), episodeOf))
+		s.remove(groupBy(s.best.where(entry.isConfigOrFault), episodeOf))
 		s.remove(byStream(s.best))
 		s.replaceManyByLongWait()
-		s.remove(single(s.best))
+		s.remove(singletons(s.best))
 		s.lowerAnswers()
 		s.removeSingly()
 	}
@@ -36,16 +36,16 @@ func (s *search) removeCoarsely() {
 // removeSingly removes single choices until no more can be removed. For each remaining choice it is then known
 // what happens without it.
 func (s *search) removeSingly() {
-	for before := -1; before != len(s.best) && !s.spent(); {
+	for before := -1; before != len(s.best) && !s.isBudgetSpent(); {
 		before = len(s.best)
-		s.removeEach(single(s.best), 1)
+		s.removeEach(singletons(s.best), 1)
 	}
 }
 
 // remove removes groups of choices: half of the groups at once, then quarters, down to single ones, which it
 // repeats until none of them can be removed.
 func (s *search) remove(groups []schedule) {
-	for size := max(1, len(groups)/2); size > 0 && len(groups) > 0 && !s.spent(); {
+	for size := max(1, len(groups)/2); size > 0 && len(groups) > 0 && !s.isBudgetSpent(); {
 		before := len(s.best)
 		groups = s.removeEach(groups, size)
 		if size == 1 && len(s.best) == before {
@@ -59,7 +59,7 @@ func (s *search) remove(groups []schedule) {
 func (s *search) removeEach(groups []schedule, size int) []schedule {
 	before := len(s.best)
 	chunks := slices.Collect(slices.Chunk(groups, size))
-	for at := 0; at < len(chunks) && !s.spent(); {
+	for at := 0; at < len(chunks) && !s.isBudgetSpent(); {
 		var candidates []schedule
 		var ends []int // for each candidate, the index of the chunk that follows its removed chunk
 		for ; at < len(chunks) && len(candidates) < s.Parallel; at++ {
@@ -88,7 +88,7 @@ func (s *search) removeEach(groups []schedule, size int) []schedule {
 // lowerAnswers tries smaller answers for the remaining choices: shorter delays, shorter faults, fewer nodes.
 func (s *search) lowerAnswers() {
 	for _, e := range s.best {
-		for !s.spent() {
+		for !s.isBudgetSpent() {
 			at, found := s.best.find(e)
 			if !found || s.best[at].answer <= 1 {
 				break

@@ -8,7 +8,7 @@ import "strings"
 // renameTasks reports whether such a run fails. s.best has the choices of the smallest failing run so far.
 func (s *search) renameTasks() bool {
 	left := s.best.where(func(e entry) bool { return e.stream.kind != seed })
-	if len(left) == len(s.best) || s.spent() {
+	if len(left) == len(s.best) || s.isBudgetSpent() {
 		return false
 	}
 	run := newObserver(left) // replays these choices, and records the streams that the run uses
@@ -20,7 +20,7 @@ func (s *search) renameTasks() bool {
 		if _, present := run.seen[name]; present {
 			continue
 		}
-		for _, q := range run.similar([]string{name}) {
+		for _, q := range run.similarStreams([]string{name}) {
 			candidates = append(candidates, s.rename(left, name, q.name))
 		}
 	}

@@ -53,8 +53,8 @@ func kindOf(name string) kind {
 	return kind(at)
 }
 
-// isEnvironment reports whether the choice is about the configuration or a fault.
-func (e entry) isEnvironment() bool { return e.stream.kind <= fault }
+// isConfigOrFault reports whether the choice is about the configuration or a fault.
+func (e entry) isConfigOrFault() bool { return e.stream.kind <= fault }
 
 // isWait reports whether the choice is about how long something takes.
 func (e entry) isWait() bool { return e.stream.kind == stall || e.stream.kind == delay }
@@ -201,8 +201,8 @@ func groupBy[K comparable](s schedule, name func(entry) K) []schedule {
 
 func byStream(s schedule) []schedule { return groupBy(s, func(e entry) *stream { return e.stream }) }
 
-// single returns each choice as a group of its own.
-func single(s schedule) []schedule { return slices.Collect(slices.Chunk(s, 1)) }
+// singletons returns each choice as a group of its own.
+func singletons(s schedule) []schedule { return slices.Collect(slices.Chunk(s, 1)) }
 
 // episode identifies the choices that belong to one fault. The streams "nemesis/cut/where" and "nemesis/cut/when" have
 // the subject "nemesis/cut/", and use the same question number n for the same fault.

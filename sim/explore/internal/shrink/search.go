@@ -71,7 +71,7 @@ type search struct {
 // minimize makes the best schedule smaller until nothing helps or a limit is reached. The coarse stages come
 // first, because a run costs the same whether it drops one choice or a thousand.
 func (s *search) minimize() {
-	if len(s.best) > bulkAbove {
+	if len(s.best) > bulkThreshold {
 		s.removeBulk()
 	}
 	for k := range kinds {
@@ -87,7 +87,7 @@ func (s *search) minimize() {
 	s.retryCalmly()
 }
 
-func (s *search) spent() bool { return s.Spent(s.runs) }
+func (s *search) isBudgetSpent() bool { return s.Spent(s.runs) }
 
 // attempt is a schedule and its result.
 type attempt struct {
@@ -100,7 +100,7 @@ type attempt struct {
 // schedule the best so far and returns its index, or -1 if none fails. The result does not depend on the number
 // of concurrent runs.
 func (s *search) firstFailing(candidates []schedule) int {
-	for begin := 0; begin < len(candidates) && !s.spent(); begin += s.Parallel {
+	for begin := 0; begin < len(candidates) && !s.isBudgetSpent(); begin += s.Parallel {
 		batch := candidates[begin:min(begin+s.Parallel, len(candidates))]
 		attempts := make([]attempt, len(batch))
 		var running sync.WaitGroup

@@ -16,12 +16,12 @@ const abortDelay = 10
 // checkSilence requires that the target gets no request after a time, in seconds, except from a worker that resumes
 // after a stall. rule names the check in a failure.
 func (j *judge) checkSilence(rule string, after float64) {
-	for _, r := range j.lines {
+	for _, r := range j.rawLog {
 		resumes := func(f plan.Fault) bool {
 			return f.Node == r.Node && f.Kind == plan.Stall && r.At >= f.End()-0.1 && r.At < f.End()+1
 		}
 		j.check(rule, r.At <= after || slices.ContainsFunc(j.Faults, resumes),
-			"the limit is %.1f s, and requests come from %.1f to %.1f s", after, r.At, j.lines[len(j.lines)-1].At)
+			"the limit is %.1f s, and requests come from %.1f to %.1f s", after, r.At, j.rawLog[len(j.rawLog)-1].At)
 	}
 }
 
@@ -32,7 +32,7 @@ func (j *judge) checkStop() {
 	if j.hasEnded() && j.result.Complete {
 		j.checkSilence("no load follows a complete result", j.Ended+0.1)
 	}
-	d, isStopped := j.stop()
+	d, isStopped := j.firstStop()
 	if !isStopped || len(j.Log) == 0 {
 		return
 	}
@@ -74,7 +74,7 @@ func (j *judge) checkAbort() {
 // checkChanges requires that a confirmed pause or change of the rate is listed in the result, and takes effect at the
 // target.
 func (j *judge) checkChanges() {
-	d, isChanged := j.did(plan.Pause, plan.SetRate)
+	d, isChanged := j.firstAction(plan.Pause, plan.SetRate)
 	if !isChanged || d.Code != 0 {
 		return
 	}
@@ -84,7 +84,7 @@ func (j *judge) checkChanges() {
 	j.check("the result lists a confirmed change", len(j.result.Changes) > 0 || !j.hasEnded() || isBetween,
 		"it has none")
 	from := d.Ended + 1.5
-	if j.hasPool() { // Requests that wait for a connection have begun before the change.
+	if j.hasConnectionLimit() { // Requests that wait for a connection have begun before the change.
 		from += plan.Timeout
 	}
 	if len(j.Log) == 0 || j.isDisturbed(d.At, from+0.5) { // During an outage, a worker cannot follow a change.
@@ -92,7 +92,7 @@ func (j *judge) checkChanges() {
 	}
 	if d.Do == plan.Pause {
 		until := math.Inf(1)
-		if resumed, isResumed := j.did(plan.Resume); isResumed {
+		if resumed, isResumed := j.firstAction(plan.Resume); isResumed {
 			until = resumed.At
 		}
 		// A request whose step name ends in 1 is the first of its iteration.

@@ -34,7 +34,7 @@ func (j *judge) checkCounts() {
 		j.check("the result bounds what has arrived", len(j.Log) <= most,
 			"%d requests have arrived, and the result allows %d", len(j.Log), most)
 	}
-	if r.Complete && len(r.Lost) == 0 && !j.hasStalled() && !j.hasPool() {
+	if r.Complete && len(r.Lost) == 0 && !j.hasStalled() && !j.hasConnectionLimit() {
 		j.check("a complete result has the target's errors",
 			r.OK >= successes-r.Interrupted && r.Failed+r.Unknown <= len(j.Log)-successes,
 			"the target has %d requests and %d errors, and the result %+v", len(j.Log), len(j.Log)-successes, r)

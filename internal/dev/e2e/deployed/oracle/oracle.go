@@ -76,14 +76,14 @@ type line struct {
 // judge checks the evidence of one run against the rules, and collects the violations.
 type judge struct {
 	Evidence           // its Log has one line for each request
-	lines    []Request // the log as the target has written it
+	rawLog   []Request // the log as the target has written it
 	result   result
 	findings []Finding
 }
 
 // Judge returns the rules that a run has broken.
 func Judge(e Evidence) []Finding {
-	j := &judge{Evidence: e, lines: e.Log}
+	j := &judge{Evidence: e, rawLog: e.Log}
 	if e.Result != nil {
 		err := json.Unmarshal(e.Result, &j.result)
 		j.check("results.json is JSON", err == nil, "%v", err)
@@ -94,9 +94,9 @@ func Judge(e Evidence) []Finding {
 		return j.findings
 	}
 	j.addRefused()
-	j.joinTries()
+	j.mergeRetries()
 	for _, check := range []func(){
-		j.checkCounts, j.checkThroughput, j.checkPass, j.checkFailure, j.checkLines, j.checkComparison,
+		j.checkCounts, j.checkThroughput, j.checkPass, j.checkFailure, j.checkThresholdLines, j.checkComparison,
 		j.checkPace, j.checkOutage, j.checkRecovery, j.checkStop, j.checkAbort, j.checkChanges, j.checkOrder,
 	} {
 		check()
@@ -142,8 +142,8 @@ func (j *judge) iterations(workflow int, from, until float64) int {
 	return j.count(func(r Request) bool { return r.Step == plan.NameOf(workflow)+"1" && r.At >= from && r.At < until })
 }
 
-// did returns the first action with one of the verbs that the user has taken while the command ran.
-func (j *judge) did(verbs ...plan.Verb) (_ Done, found bool) {
+// firstAction returns the first action with one of the verbs that the user has taken while the command ran.
+func (j *judge) firstAction(verbs ...plan.Verb) (_ Done, found bool) {
 	for _, d := range j.Done {
 		if slices.Contains(verbs, d.Do) && d.At < j.Ended {
 			return d, true
@@ -152,14 +152,14 @@ func (j *judge) did(verbs ...plan.Verb) (_ Done, found bool) {
 	return Done{}, false
 }
 
-// stop returns the first action by which the user has stopped the load test.
-func (j *judge) stop() (_ Done, found bool) {
-	return j.did(plan.Interrupt, plan.Terminate, plan.Cancel)
+// firstStop returns the first action by which the user has stopped the load test.
+func (j *judge) firstStop() (_ Done, found bool) {
+	return j.firstAction(plan.Interrupt, plan.Terminate, plan.Cancel)
 }
 
-// isChanged reports whether the user has paused the load or changed its rate.
-func (j *judge) isChanged() bool {
-	_, found := j.did(plan.Pause, plan.SetRate)
+// isLoadChanged reports whether the user has paused the load or changed its rate.
+func (j *judge) isLoadChanged() bool {
+	_, found := j.firstAction(plan.Pause, plan.SetRate)
 	return found
 }
 
@@ -167,8 +167,8 @@ func (j *judge) hasEnded() bool {
 	return slices.Contains([]string{"COMPLETED", "PARTIAL", "FAILED", "TIMEOUT", "CANCELLED"}, j.result.State)
 }
 
-// recovered returns the time by which the nodes must have reconnected after a fault.
-func recovered(f plan.Fault) float64 {
+// recoveredBy returns the time by which the nodes must have reconnected after a fault.
+func recoveredBy(f plan.Fault) float64 {
 	switch f.Kind {
 	case plan.SlowDisk: // its last operation may just have begun
 		return f.End() + max(f.Lasts, 6)
@@ -189,7 +189,7 @@ func (j *judge) outages(except ...plan.FaultKind) []plan.Fault {
 // isDisturbed reports whether an outage overlaps a period. It ignores the given kinds of faults.
 func (j *judge) isDisturbed(from, until float64, except ...plan.FaultKind) bool {
 	return slices.ContainsFunc(j.outages(except...), func(f plan.Fault) bool {
-		return f.At <= until && recovered(f) >= from
+		return f.At <= until && recoveredBy(f) >= from
 	})
 }
 
@@ -203,7 +203,7 @@ func (j *judge) hasStalled() bool {
 	return slices.ContainsFunc(j.Faults, func(f plan.Fault) bool { return f.Kind == plan.Stall && j.sendsLoad(f) })
 }
 
-// hasPool reports whether requests may wait for a connection, which the target does not see.
-func (j *judge) hasPool() bool {
+// hasConnectionLimit reports whether requests may wait for a connection, which the target does not see.
+func (j *judge) hasConnectionLimit() bool {
 	return j.Plan.Has(func(w plan.Workflow) bool { return w.Connections > 0 })
 }

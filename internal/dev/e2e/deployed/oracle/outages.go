@@ -16,7 +16,7 @@ func (j *judge) freeFor(f plan.Fault) float64 {
 	isOfLink := f.Kind == plan.Split || f.Kind == plan.Deaf || f.Kind == plan.Mute
 	switch {
 	case j.sendsLoad(f) && (f.EndsProcess() || f.Kind == plan.Stall), f.Kind == plan.SlowDisk,
-		role == plan.Gate && f.EndsProcess() && j.Plan.NoLedger, j.isChanged():
+		role == plan.Gate && f.EndsProcess() && j.Plan.NoLedger, j.isLoadChanged():
 		return -1
 	case role == plan.Gate, role == plan.Manager && isOfLink:
 		free = 25
@@ -38,7 +38,7 @@ func (j *judge) freeFor(f plan.Fault) float64 {
 func (j *judge) checkOutage() {
 	// j.Log has the requests that the target has received, and j.Code is the exit code of `windtunnel run`.
 	outages, r := j.outages(), j.result
-	_, isStopped := j.stop()
+	_, isStopped := j.firstStop()
 	if len(outages) > 1 || len(outages) == 1 && outages[0].Lasts > j.freeFor(outages[0]) ||
 		isStopped && (len(j.Log) == 0 || j.Result == nil) { // A stop during the submission leaves no result.
 		return
@@ -62,7 +62,7 @@ func (j *judge) checkOutage() {
 // waiting for them.
 func (j *judge) outlastsCancellation(f plan.Fault) bool {
 	const settle = 3 // seconds for which the command waits after the job's end
-	return f.Lasts > 5 && plan.RoleOf(f.Node) != plan.User && recovered(f) > j.Ended-settle
+	return f.Lasts > 5 && plan.RoleOf(f.Node) != plan.User && recoveredBy(f) > j.Ended-settle
 }
 
 // checkRecovery requires that the rest of the first workflow runs when the nodes are back.
@@ -70,7 +70,7 @@ func (j *judge) checkRecovery() {
 	const takeover = 18 // seconds until another worker runs the load of a lost worker
 	w, state := j.Plan.Workflows[0], j.result.State
 	// j.Done has the user's actions. With Plan.Degrade, no other worker takes over lost load.
-	if len(j.Done) > 0 || w.Rate == 0 || j.Plan.Degrade || j.hasPool() || len(j.Log) == 0 ||
+	if len(j.Done) > 0 || w.Rate == 0 || j.Plan.Degrade || j.hasConnectionLimit() || len(j.Log) == 0 ||
 		state != "COMPLETED" && state != "PARTIAL" {
 		return
 	}
@@ -80,7 +80,7 @@ func (j *judge) checkRecovery() {
 			return
 		}
 		if f.At < until {
-			from = max(from, f.At+takeover, recovered(f))
+			from = max(from, f.At+takeover, recoveredBy(f))
 		}
 	}
 	if n := j.iterations(0, from, until); until-from > 4 {

@@ -36,9 +36,9 @@ type tries struct {
 	retries int
 }
 
-// joinTries merges the retries and redirects of each request into one element of the log, with the last outcome and the
-// total time. It requires that a request is sent again exactly if its workflow asks for that.
-func (j *judge) joinTries() {
+// mergeRetries merges the retries and redirects of each request into one element of the log, with the last outcome and
+// the total time. It requires that a request is sent again exactly if its workflow asks for that.
+func (j *judge) mergeRetries() {
 	var joined []Request
 	all := map[[2]string]*tries{}
 	for _, r := range j.Log {
@@ -60,7 +60,7 @@ func (j *judge) joinTries() {
 	}
 	j.Log = joined
 	if j.result.State != "COMPLETED" || len(j.result.Lost)+j.result.Interrupted > 0 ||
-		j.hasStalled() || j.hasPool() {
+		j.hasStalled() || j.hasConnectionLimit() {
 		return
 	}
 	for _, r := range j.Log {

@@ -59,7 +59,7 @@ func (j *judge) warmUpEnd() (from, until float64) {
 	}
 	for _, f := range j.outages() {
 		if f.At < end+1 {
-			from, until = -1, max(until, recovered(f)+j.Plan.WarmUp)
+			from, until = -1, max(until, recoveredBy(f)+j.Plan.WarmUp)
 		}
 	}
 	return from, until
@@ -72,7 +72,7 @@ func (j *judge) truthOf(t plan.Threshold, v view) truth {
 	for _, r := range j.Log {
 		term, counts := termOf(t, r)
 		// The default threshold limits the error rate of the requests that no other threshold on errors covers.
-		if !counts || r.At > v.until || r.At < from || t.Figure == defaultFigure && j.isLimited(r) {
+		if !counts || r.At > v.until || r.At < from || t.Figure == defaultFigure && j.hasErrorThreshold(r) {
 			continue
 		}
 		x.possible++
@@ -88,7 +88,7 @@ func (j *judge) truthOf(t plan.Threshold, v view) truth {
 	}
 	low, high := j.constantOf(t)
 	x.low, x.high = x.low+low, x.high+high
-	if j.hasPool() {
+	if j.hasConnectionLimit() {
 		x.high = math.Inf(1)
 	}
 	return x

@@ -17,8 +17,8 @@ const defaultFigure = "default"
 
 func defaultThreshold() plan.Threshold { return plan.Threshold{Figure: defaultFigure, Limit: 1} }
 
-// isLimited reports whether a threshold of the plan limits the errors of a request's step, in any datacenter.
-func (j *judge) isLimited(r Request) bool {
+// hasErrorThreshold reports whether a threshold of the plan limits the errors of a request's step, in any datacenter.
+func (j *judge) hasErrorThreshold(r Request) bool {
 	return slices.ContainsFunc(j.Plan.Thresholds, func(t plan.Threshold) bool {
 		t.Datacenter = ""
 		_, counts := termOf(t, r)
@@ -28,7 +28,7 @@ func (j *judge) isLimited(r Request) bool {
 
 // checkEnd checks that the command has ended, with a documented exit code that agrees with its result file.
 func (j *judge) checkEnd() {
-	stop, isStopped := j.stop()
+	stop, isStopped := j.firstStop()
 	j.check("the command ends", j.Ended < Patience, "it was killed after %d s", Patience)
 	isDocumented := slices.Contains([]int{0, 1, 3, 4, 6, cancelled}, j.Code)
 	j.check("the exit code is documented", isDocumented || j.Code == -1 && (isStopped || j.Ended >= Patience),
@@ -63,7 +63,7 @@ func (j *judge) checkPass() {
 	}
 	rest := j.truthOf(defaultThreshold(), v)
 	j.check("exit code 0 means that few other requests have failed", rest.canHold(), "%v", rest)
-	if !j.isChanged() && !j.Plan.AcceptLost {
+	if !j.isLoadChanged() && !j.Plan.AcceptLost {
 		j.checkLoad()
 	}
 }
@@ -86,9 +86,9 @@ func (j *judge) checkFailure() {
 	j.check("exit code 1 means that a threshold is crossed", isCrossed, "the job is %s: %v", j.result.State, truths)
 }
 
-// checkLines checks each threshold that a complete result reports as held or crossed. The exit code alone would not
-// show a wrongly judged threshold, because one crossed threshold is enough to set it.
-func (j *judge) checkLines() {
+// checkThresholdLines checks each threshold that a complete result reports as held or crossed. The exit code alone
+// would not show a wrongly judged threshold, because one crossed threshold is enough to set it.
+func (j *judge) checkThresholdLines() {
 	if j.result.State != "COMPLETED" || !j.result.Complete {
 		return
 	}

@@ -39,7 +39,7 @@ func (r run) wrongResponse(o explore.Outcome) (wrong wrongResponse, found bool) 
 // broken.With lists the operations that contradict it.
 func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong wrongResponse, found bool) {
 	op := judged.Operations[broken.Operation]
-	step := max(r.find(op.Called), r.find(op.Ended))
+	step := max(r.firstEventOf(op.Called), r.firstEventOf(op.Ended))
 	if step < 0 {
 		return wrong, false
 	}
@@ -49,7 +49,7 @@ func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong 
 	}
 	for _, i := range broken.With[max(0, len(broken.With)-maxOperations):] {
 		for _, stamp := range []trace.Stamp{judged.Operations[i].Called, judged.Operations[i].Ended} {
-			if step := r.find(stamp); step >= 0 {
+			if step := r.firstEventOf(stamp); step >= 0 {
 				wrong.steps = append(wrong.steps, step)
 			}
 		}
@@ -68,7 +68,7 @@ func (r run) callers(operations []trace.Operation) map[int]string {
 	names := map[int]string{}
 	for _, op := range operations {
 		lane := ""
-		if i := r.find(op.Called); i >= 0 && r.events[i].Kind == trace.Step {
+		if i := r.firstEventOf(op.Called); i >= 0 && r.events[i].Kind == trace.Step {
 			lane = r.events[i].Lane
 		}
 		switch before, known := names[op.Client]; {

@@ -24,7 +24,7 @@ func Actions(events []trace.Event, history []trace.Operation, world int) (action
 	}
 	o := owners{history: history, calls: map[string][]int{}, tasks: map[string]int{}, events: map[uint64]Action{}}
 	for i, op := range history {
-		if step := r.find(op.Called); step >= 0 && op.Called.World == world && events[step].Kind == trace.Step {
+		if step := r.firstEventOf(op.Called); step >= 0 && op.Called.World == world && events[step].Kind == trace.Step {
 			o.calls[events[step].Lane] = append(o.calls[events[step].Lane], i)
 		}
 	}

@@ -171,7 +171,7 @@ func (s selection) addFaults(anchor int) {
 
 // addDelay chooses what a task recorded in the instant in which it was delayed, and the step in which it continues.
 func (s selection) addDelay(c trace.Choice) {
-	asked := s.find(trace.Stamp{World: c.World, Step: c.Step})
+	asked := s.firstEventOf(trace.Stamp{World: c.World, Step: c.Step})
 	if asked < 0 {
 		return
 	}

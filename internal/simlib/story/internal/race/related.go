@@ -61,7 +61,7 @@ func (s selection) addRelated(failure *explore.Failure, anchor int) {
 			return
 		}
 		_, task, _ := strings.Cut(s.events[c.event].Lane, "/")
-		if form := Form(task + " " + s.events[c.event].Text); !seen[form] {
+		if form := WithoutNumbers(task + " " + s.events[c.event].Text); !seen[form] {
 			seen[form], s.chosen[c.event] = true, true
 			s.addLastFact(c.event, anchor, wanted)
 		}
@@ -131,8 +131,9 @@ func Names(text, id string) bool {
 	}
 }
 
-// Form returns a text without the words that contain digits: texts of one form say the same about different things.
-func Form(text string) string {
+// WithoutNumbers returns a text without the words that contain digits: texts of one form say the same about different
+// things.
+func WithoutNumbers(text string) string {
 	all := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '/' || r == '=' })
 	all = slices.DeleteFunc(all, func(word string) bool { return strings.ContainsFunc(word, unicode.IsDigit) })
 	return strings.Join(all, " ")

@@ -29,8 +29,8 @@ func newRun(events []trace.Event) run {
 	return r
 }
 
-// find returns the first event of the step that at identifies by its World and its step number.
-func (r run) find(at trace.Stamp) int {
+// firstEventOf returns the first event of the step that at identifies by its World and its step number.
+func (r run) firstEventOf(at trace.Stamp) int {
 	if at.Step == 0 || at.World+1 >= len(r.worlds) {
 		return -1
 	}

@@ -109,7 +109,7 @@ func (s Subject) History(events []trace.Event, n int) (history []Milestone) {
 		if e.Kind == trace.World {
 			return e.Text
 		}
-		return NodeOf(e.Lane) + " " + Form(e.Text)
+		return NodeOf(e.Lane) + " " + WithoutNumbers(e.Text)
 	}
 	var related []Milestone
 	times := map[string][]time.Duration{}
