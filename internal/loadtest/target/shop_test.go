@@ -11,7 +11,7 @@ import (
 
 func TestShopSellsToUsersWhoAreLoggedIn(t *testing.T) {
 	url, stop := start(t, Config{Shop: true})
-	client := newHTTPClient(t)
+	client := newClient(t)
 	ann, ben := "Authorization: Bearer "+tokenOf("ann"), "Cookie: session="+tokenOf("ben")
 	steps := []struct {
 		request, header, body string
