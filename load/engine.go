@@ -116,7 +116,9 @@ func (r *runner) iterate(arrival arrivals.Arrival) error {
 		if user.row != nil {
 			counts.values = (*cells)(user.row)
 		}
-		transport := &roundTripper{iteration: ctx, settings: r.settings.filledFor(user), client: r.client, requests: counts}
+		transport := &roundTripper{
+			iteration: ctx, settings: r.settings.filledFor(user), client: r.client, requests: counts,
+		}
 		if r.plan.Closed && r.settings.OwnConnections {
 			transport.owner = arrival.User + 1
 		}

@@ -93,8 +93,8 @@ func (a *aimer) dropOrDelay(label string, long []time.Duration) sim.Verdict {
 // delayPacket delays a packet, or loses it if the delay is 0.
 func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
 	a.delayed = delay
-	// The audit counts the delay as a fault: begin records its beginning, and returns the function that records its
-	// end.
+	// The audit counts the delay as a fault: beginFault records its beginning, and returns the function that records
+	// its end.
 	a.World.After(delay, "delivered", a.beginFault(""))
 	if delay == 0 {
 		return sim.DropPacket()

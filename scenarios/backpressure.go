@@ -15,7 +15,7 @@ import (
 )
 
 // backpressureLevels returns the scenarios in which backpressure levels rise and fall while a push or a report waits. A
-// scenario's field needs names the costly details that its runs must not leave out, such as short windows
+// scenario's field needsDetails names the costly details that its runs must not leave out, such as short windows
 // (fineWindows). Sometimes has the coverage states that some run must reach.
 func backpressureLevels() []*Scenario {
 	return []*Scenario{staleLevel(), withheldProgress(), slowMerger()}
@@ -77,7 +77,7 @@ func withheldProgress() *Scenario {
 		Sometimes:    []string{"the level rose to REJECT", "a job was COMPLETED"},
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
-				// sized returns the second duration in most runs, to save time.
+				// fullOrReduced returns the second duration in most runs, to save time.
 				spec := s.job("j", 20, fullOrReduced(s, 8*time.Second, 5*time.Second))
 				spec.Stuck = time.Second
 				s.mustComplete(env, c, []protocol.JobSpec{spec})

@@ -26,7 +26,7 @@ func shortResend(_ *Stage, c *worker.Config) { c.Resend = 150 * time.Millisecond
 func (s *Stage) inSmallWindows(name string, duration time.Duration) protocol.JobSpec {
 	spec := s.job(name, 40, duration)
 	spec.Windows = smallWindows()
-	// sized picks the second value in a reduced run, which most runs are.
+	// fullOrReduced picks the second value in a reduced run, which most runs are.
 	spec.Windows.Size = fullOrReduced(s, spec.Windows.Size, 125*time.Millisecond)
 	return spec
 }

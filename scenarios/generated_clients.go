@@ -28,8 +28,8 @@ type generatedRun struct {
 	clients   []*generatedClient
 	// restrictJobs restricts the features of the generated jobs; it may be nil.
 	restrictJobs func(*generate.Jobs)
-	// jobCounts are the possible numbers of jobs that a client submits, and idle is how long it waits before its first
-	// job.
+	// jobCounts are the possible numbers of jobs that a client submits, and submitDelay is how long it waits before
+	// its first job.
 	jobCounts   []int
 	submitDelay time.Duration
 	// overloads is the number of active faults that make the managers reject entries.

@@ -61,7 +61,9 @@ func drawDeployment(s *Stage, gates ...int) {
 	s.retryQuickly(500*time.Millisecond, 5*time.Second)
 	s.setRetention(longJob)
 	shape.Gate = chainGate(shape.Gate, func(c *gate.Config) { c.Lease, c.CancelWait = 2*time.Second, time.Minute })
-	shape.Manager = chainChanges(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.GateTimeout = quickGateTimeout })
+	shape.Manager = chainChanges(shape.Manager, func(_ *Stage, _ int, c *manager.Config) {
+		c.GateTimeout = quickGateTimeout
+	})
 	shape.Worker = chainWorker(shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * time.Second })
 	quick := shape.Client
 	shape.Client = func(c *client.Config) {
@@ -107,7 +109,7 @@ func (r *settlingRun) observe(o sim.Observation) {
 		r.running[f.Stream] = o
 	case fact.Leads:
 		if f.Term == 0 && r.Shape.Standbys == 0 {
-			// Unreachable fails the run, and settled is the key of that failure.
+			// Unreachable fails the run, and keySettled is the key of that failure.
 			r.Run.Unreachable(keySettled, "%s stands by, and no other manager is alive", o.Node)
 		}
 	case fact.LoadEnded:

@@ -36,7 +36,8 @@ func generatedInterruptions() *Scenario {
 			gates := check.Draw(s.Run, "gates", gateWithDisk, gateWithDisk, replicatedGates)
 			g := s.generateRecovering(gates, 500*time.Millisecond, 20*second)
 			g.durations, g.extraPause = []time.Duration{2 * second, second, 4 * second, 9 * second}, second/2
-			g.submitDelay = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second) // 32 s exceeds the timeouts
+			// 32 s exceeds the timeouts.
+			g.submitDelay = check.Draw(s.Run, "the cluster is idle for", 0, 0, 0, 0, 32*second)
 			s.mayChangeTeam(g.submitDelay + 600*time.Millisecond)
 			s.Shape.Standbys = check.Draw(s.Run, "standbys", 0, 1)
 			g.aimsAtMessages = check.Draw(s.Run, "faults are aimed at messages", false, false, true)
@@ -101,7 +102,8 @@ func generatedSuccessors() *Scenario {
 		Vary: func(s *Stage) {
 			const second, silence = time.Second, 3 * time.Second
 			g := s.generateRecovering(gateWithDisk, 300*time.Millisecond, silence)
-			g.durations, g.extraPause, g.jobCounts = []time.Duration{9 * second, 9 * second, 2 * second}, second, []int{1}
+			g.durations = []time.Duration{9 * second, 9 * second, 2 * second}
+			g.extraPause, g.jobCounts = second, []int{1}
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Clients = 1, 2, 1
 			s.Shape.Worker = chainWorker(s.Shape.Worker, func(_ *Stage, c *worker.Config) { c.StopWithin = 2 * second })
 			kinds := []faultName{workerRestart, workerRestart, stopWorker}
@@ -135,7 +137,8 @@ func generatedQueue() *Scenario {
 			g := s.generateRecovering(gateWithDisk, 500*time.Millisecond, 20*second)
 			s.Shape.Datacenters, s.Shape.Workers, s.Shape.Cores = 2, 1, min(s.Shape.Cores, 2)
 			s.Shape.Clients = min(s.Shape.Clients, 2)
-			g.restrictJobs, g.jobCounts, g.submitDelay, g.extraPause = (*generate.Jobs).Compete, []int{4}, 3*second, second
+			g.restrictJobs, g.jobCounts = (*generate.Jobs).Compete, []int{4}
+			g.submitDelay, g.extraPause = 3*second, second
 			g.durations, g.margins = []time.Duration{second, 2 * second}, []time.Duration{4 * second}
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{kind: check.Draw(s.Run, label, gateRestart, managerRestart)}

@@ -66,7 +66,7 @@ func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	r.World.After(f.From+near, "aim", func() { r.release(a) })
 }
 
-// injectFault injects a fault for a duration. r.begin tells the invariants that a fault begins, and returns the
+// injectFault injects a fault for a duration. r.beginFault tells the invariants that a fault begins, and returns the
 // function that reports its end. Its argument is the worker that the fault affects, or "" for other nodes.
 func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Duration) {
 	if f.Permanent {

@@ -42,8 +42,8 @@ func (u *userRun) inject(env core.Env, f fault) {
 	if f.isContinuous {
 		f.pausePoints = nil
 	}
-	// f.pieces has the fractions of f.lasts at which the fault pauses. A pause lasts for f.gap or, if that is 0, until
-	// the gate has applied another entry.
+	// f.pausePoints has the fractions of f.lasts at which the fault pauses. A pause lasts for f.gap or, if that is 0,
+	// until the gate has applied another entry.
 	for n, end := range append(slices.Clip(f.pausePoints), 1) {
 		left := func() time.Duration { return max(began+time.Duration(end*float64(f.lasts))-u.World.Now(), 0) }
 		if n > 0 {

@@ -55,7 +55,7 @@ func outagesDoNotAddUp() *Scenario {
 
 func (s *Stage) waitThroughOutages(env core.Env, c *client.Client) {
 	session := s.mustSubmit(env, c, s.job("j", 2, 35*time.Second))
-	// disturb runs the function, and has the invariants about durations allow for the faults in it.
+	// runFaults runs the function, and has the invariants about durations allow for the faults in it.
 	s.runFaults(env, func() {
 		for range 3 {
 			s.sleep(env, 4*time.Second)

@@ -43,7 +43,7 @@ func (u *userRun) act(env core.Env, a plannedAction) {
 	}
 }
 
-// recordStop records that the user has stopped or paused a job's load. derive then updates what the invariants expect.
+// recordStop records that the user has stopped or paused a job's load, and updates what the invariants expect.
 func (u *userRun) recordStop(s invariant.Stop) {
 	u.history.stops = append(u.history.stops, s)
 	u.updateExpected()

@@ -76,8 +76,8 @@ const reconnectMargin, redeliveryMargin = 5, 15
 // again while it reconnects.
 const detourMargin = 3
 
-// adjustedTo returns the limit adjusted to a cluster: its margin grows by detour if a reconnecting node has several
-// peers to try.
+// adjustedTo returns the limit adjusted to a cluster: its margin grows by detourMargin if a reconnecting node has
+// several peers to try.
 func (l limit) adjustedTo(shape topo.Shape) limit {
 	several := l.countedOutages == workerLink && shape.Standbys > 0 || l.countedOutages == gateLink && shape.Gates > 0
 	if several && l.margin == reconnectMargin {
@@ -160,7 +160,7 @@ func (p *runPlan) settings() *settings {
 	s := &settings{gate: gate.DefaultConfig(), manager: manager.DefaultConfig(), worker: worker.DefaultConfig()}
 	s.gate.Windows.Size, s.client.CancelUnattended = p.file.Window, follow.Unattended
 	for _, l := range limits() {
-		if l.set != nil && p.nearLimit.fields != "" { // p.near is the limit that the run approaches, if any
+		if l.set != nil && p.nearLimit.fields != "" { // p.nearLimit is the limit that the run approaches, if any
 			l.set(s, seconds(wide))
 		}
 	}

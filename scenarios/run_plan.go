@@ -270,11 +270,11 @@ func (p *runPlan) mayFailLogin() bool {
 	return p.file.HasLogin && (isStalled || p.has[feature(troubled)] || p.has[feature(overloaded)])
 }
 
-// drawLimits lists the limits in force. If the first fault lasts about as long as a limit (near), the job also gets a
-// low rate, so that the run is cheap.
+// drawLimits lists the limits in force. If the first fault lasts about as long as a limit (nearLimit), the job also
+// gets a low rate, so that the run is cheap.
 func (p planner) drawLimits() {
 	f := p.file
-	if p.nearLimit.fields == "" { // near names no setting, so the plan has no such limit
+	if p.nearLimit.fields == "" { // nearLimit names no setting, so the plan has no such limit
 		p.limits = defaultLimits(f.Window)
 	} else {
 		f.Rate, f.Window = check.Draw(p.run, "the rate", 2, 5), seconds(check.Draw(p.run, "windows", 1, 1, 1, 0.25))
@@ -283,7 +283,8 @@ func (p planner) drawLimits() {
 		}
 		p.target.Latency = check.Draw(p.run, "latency", p.target.Latency, time.Second/3)
 		p.limits = append(slices.DeleteFunc(limits(), func(l limit) bool { return l.set != nil }), p.nearLimit)
-		if p.nearLimit.fields != maximumAge().fields && check.Draw(p.run, "the maximum age is the default", true, false) {
+		if p.nearLimit.fields != maximumAge().fields &&
+			check.Draw(p.run, "the maximum age is the default", true, false) {
 			p.limits = append(p.limits, maximumAge())
 		}
 	}

@@ -100,7 +100,7 @@ func (p planner) drawFirstFault(isHarsh bool) {
 	p.addFault("fault 1", f, p.preset.first, func(fault) bool { return true }, isHarsh)
 }
 
-// approachLimit draws a first fault that ends just in time for the limit p.near, or just too late. A limit is a
+// approachLimit draws a first fault that ends just in time for p.nearLimit, or just too late. A limit is a
 // configured duration, such as a timeout; see run_limits.go. Its margin is the part that the recovery needs.
 //
 // aimsAt says which measurements or links the fault must interrupt. oneWorker is the entries of a single worker;

@@ -38,7 +38,8 @@ func shortLease(c *gate.Config) {
 // threeGates is a cluster with three gates.
 func threeGates(datacenters int) Shape {
 	return Shape{
-		Gates: 3, Datacenters: datacenters, Workers: 2, Clients: 1, Cores: 2, Gate: shortLease, Worker: longWorkerRetention,
+		Gates: 3, Datacenters: datacenters, Workers: 2, Clients: 1, Cores: 2,
+		Gate: shortLease, Worker: longWorkerRetention,
 	}
 }
 

@@ -358,7 +358,8 @@ func TestDataRacesSelfCheck(t *testing.T) {
 	require.NoError(t, checkDetector())
 	selfCheck.err = judgeSelfCheck(nil, nil)
 	defer func() { selfCheck.err = nil }()
-	assert.ErrorContains(t, runUntilFailure(t, Config{DataRaces: true}, func(*World, core.Env) {}), "does not work with go")
+	assert.ErrorContains(t, runUntilFailure(t, Config{DataRaces: true}, func(*World, core.Env) {}),
+		"does not work with go")
 }
 
 func TestDataRacesOutsideOfTestFilesAreFoundByDefault(t *testing.T) {

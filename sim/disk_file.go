@@ -32,7 +32,8 @@ func (i *inode) write(p []byte, offset int) {
 	i.data.write(p, offset)
 	first := offset / sectorSize
 	i.writeCount++
-	i.writes = append(i.writes, diskWrite{i.writeCount, -1, first * sectorSize, i.data.cut(first, sectorsFor(offset+len(p)))})
+	sectors := i.data.cut(first, sectorsFor(offset+len(p)))
+	i.writes = append(i.writes, diskWrite{i.writeCount, -1, first * sectorSize, sectors})
 }
 
 func (d *directory) truncate(file *inode, size int) {

@@ -14,9 +14,9 @@ import (
 // overLink runs a World with a sender a and a receiver b, and returns what b has received. The sender opens a
 // connection (or a datagram socket) with the message "first", and then calls body to send more.
 //
-// The tests use helpers of net_test.go: sink boots a node that records all messages to port 7000, normal returns a
-// message of the class core.Normal, and worldWithNet returns a World without randomness other than what the test
-// configures.
+// The tests use helpers of net_test.go: recordingNode boots a node that records all messages to port 7000,
+// normalMessage returns a message of the class core.Normal, and worldWithNet returns a World without randomness other
+// than what the test configures.
 func overLink(t *testing.T, w *World, kind string, body func(env core.Env, e core.Endpoint)) []receivedMessage {
 	t.Helper()
 	var received []receivedMessage

@@ -26,7 +26,7 @@ func runOnOneNode(t *testing.T, seed uint64, f func(w *World, env core.Env)) *Wo
 	return w
 }
 
-// runUntilFailure is like the function alone, for a run that must fail. It returns the failure.
+// runUntilFailure is like runOnOneNode, for a run that must fail. It returns the failure.
 func runUntilFailure(t *testing.T, config Config, f func(w *World, env core.Env)) *Failure {
 	t.Helper()
 	w := NewWorld(config)

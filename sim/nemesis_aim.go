@@ -90,7 +90,7 @@ type aimedCrash struct {
 
 // addAimer aims the drawn episodes of a kind at calls, if the kind allows that.
 func (n *nemesis) addAimer(d draws, episodes []*episode, strength int, slot time.Duration) {
-	if len(episodes) == 0 || !d.kind.properties().aimed { // row is the kind's entry in the table of faults
+	if len(episodes) == 0 || !d.kind.properties().aimed {
 		return
 	}
 	a := &aimer{
@@ -148,7 +148,9 @@ func hitChance(gap, slot time.Duration, sites, percent int64) uint32 {
 
 // drawHit draws whether a call is hit, and in which of several ways. It returns the pending episode and an answer from
 // 1 to ways, or nil. describe returns what an answer means.
-func (a *aimer) drawHit(node *Node, target aimTarget, name callName, ways int, describe func(int) string) (*episode, int) {
+func (a *aimer) drawHit(
+	node *Node, target aimTarget, name callName, ways int, describe func(int) string,
+) (*episode, int) {
 	if a.next == len(a.episodes) {
 		return nil, 0
 	}

@@ -14,7 +14,7 @@ type episode struct {
 	// The time of the faults is divided into slots, each with at most one episode of a kind; the index of its slot.
 	slot       int
 	targetDraw int // 0 to places-1: selects what it affects
-	side       int // 0 to sides-1: selects the direction
+	side       int // 0 to faultVariants-1: selects the direction
 	begin, end time.Duration
 	links      func(Link) bool // the links that a link fault covers
 	from, to   string          // the two nodes of a connection that is cut; for a fault of one node, from is that node
@@ -47,7 +47,7 @@ const (
 	faultVariants = 4       // number of values of episode.side
 	places        = 1 << 16 // number of values of episode.targetDraw, which is taken modulo the number of targets
 	offsets       = 16      // number of possible beginnings within a slot
-	lengths       = 8       // number of possible durations; each is twice the previous one, and the last is 7/8 of a slot
+	lengths       = 8       // number of possible durations; each is twice the previous one, up to 7/8 of a slot
 )
 
 // draws makes the choices of one kind of fault. Each property of an episode, such as "where" or "when", has its own

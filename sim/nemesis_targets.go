@@ -6,8 +6,8 @@ import (
 )
 
 // chooseTarget chooses the nodes or links that an episode affects. It derives them from two numbers that were drawn for
-// the episode: e.where selects the nodes, and e.side the direction. It returns false if the episode can affect nothing.
-// Each kind of fault has a row in a table, which names one of the target functions below.
+// the episode: e.targetDraw selects the nodes, and e.side the direction. It returns false if the episode can affect
+// nothing. Each kind of fault has a row in a table, which names one of the target functions below.
 func (n *nemesis) chooseTarget(e *episode) bool {
 	allowed, named := n.faults.Nodes[e.kind]
 	row := e.kind.properties()
@@ -50,8 +50,8 @@ func targetConnections(n *nemesis, e *episode, allowed []string) bool {
 	return true
 }
 
-// chooseSet splits the nodes into two sets, and returns one of the sets. If e.where is 0, it separates the first node
-// from the other nodes.
+// chooseSet splits the nodes into two sets, and returns one of the sets. If e.targetDraw is 0, it separates the first
+// node from the other nodes.
 func (n *nemesis) chooseSet(e *episode, allowed []string) (set []string) {
 	bits := min(len(allowed), 15)
 	subsets := 1<<bits - 1 // without the empty set

@@ -169,7 +169,7 @@ const (
 )
 
 // breakConnection breaks the connection now. sentHere and sentThere say what is lost of the packets that this side and
-// the other side have sent. Neither side knows of the break yet: see notice.
+// the other side have sent. Neither side knows of the break yet: see noticeBreak.
 func (e *conn) breakConnection(sentHere, sentThere tailLoss) {
 	if e.broken {
 		return
@@ -244,7 +244,7 @@ func (e *conn) noticeBreak() {
 	}
 }
 
-// sendBreakNotice calls notice when a notice of the break has travelled over the link from the other side,
+// sendBreakNotice calls noticeBreak when a notice of the break has travelled over the link from the other side,
 // behind everything that was sent before. While that link is held or blocked the notice cannot pass, and this
 // side notices the break only after the keep-alive time.
 func (e *conn) sendBreakNotice() {
@@ -258,8 +258,8 @@ func (e *conn) sendBreakNotice() {
 
 const noticeRetry = 200 * time.Millisecond
 
-// noticeIfPassed calls notice if the notice of the break has crossed the link, and otherwise checks again later. waited
-// is how long the link has held up the notice so far.
+// noticeIfPassed calls noticeBreak if the notice of the break has crossed the link, and otherwise checks again later.
+// waited is how long the link has held up the notice so far.
 func (e *conn) noticeIfPassed(waited time.Duration) {
 	net, from := e.endpoint.net, e.other
 	passes := from.link.passes()

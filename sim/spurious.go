@@ -55,7 +55,8 @@ func (t *task) mayWakeLoop() {
 // isBusy reports whether a task is in the middle of its work, and so may have changed state without having notified the
 // loop yet.
 func (t *task) isBusy() bool {
-	return t.woken || t.due <= t.env.world.now || t.waitKind == waitLock || t.waitKind == waitSend || t.waitKind == waitDisk
+	return t.woken || t.due <= t.env.world.now ||
+		t.waitKind == waitLock || t.waitKind == waitSend || t.waitKind == waitDisk
 }
 
 // noteEffect is called when the running task has an effect, such as sending a message. It fails the run if the task has

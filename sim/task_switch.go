@@ -91,7 +91,8 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 // continueNow continues the task without a switch, if it would be resumed next anyway, and reports whether it did.
 func (t *task) continueNow(due time.Duration) bool {
 	w := t.env.world
-	if w.needsAttention || w.step >= w.nextCheck || due > w.nextBoundCheck || due > w.config.Limit || t.env.node.paused {
+	if w.needsAttention || w.step >= w.nextCheck || due > w.nextBoundCheck || due > w.config.Limit ||
+		t.env.node.paused {
 		return false
 	}
 	w.heartbeat.beat()

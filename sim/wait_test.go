@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// Several notifications without a waiter wake only one later Wait. The helper alone runs a function as the only
+// Several notifications without a waiter wake only one later Wait. runOnOneNode runs a function as the only
 // workload of a World with one node.
 func TestNotificationIsRememberedOnce(t *testing.T) {
 	runOnOneNode(t, 1, func(_ *World, env core.Env) {

@@ -20,8 +20,8 @@ const (
 	givenUp               // the watchdog has waited too long, and has aborted the World
 )
 
-// beat responds to the watchdog at the end of a step, if the watchdog is waiting. Like check, it ends the calling
-// goroutine if the watchdog has aborted the World, because the test has continued without that World.
+// beat responds to the watchdog at the end of a step, if the watchdog is waiting. Like exitIfAborted, it ends the
+// calling goroutine if the watchdog has aborted the World, because the test has continued without that World.
 func (h *heartbeat) beat() {
 	if h.state.Load() != beating && !h.state.CompareAndSwap(waiting, beating) {
 		runtime.Goexit()

@@ -80,7 +80,7 @@ type World struct {
 	callbackDepth int        // number of the test's callbacks that run within the current task
 
 	unchecked         Unchecked // the result of Unchecked, except for what is computed from plans
-	plans             []plan    // the started workloads and the callbacks of After: the keys of finishedWorkloads, in order
+	plans             []plan    // started workloads and callbacks of After: the keys of finishedWorkloads, in order
 	finishedWorkloads map[plan]bool
 }
 

@@ -81,7 +81,8 @@ func TestBothSidesOfARefusalGetItsReason(t *testing.T) {
 			refusing("a"), permissiveTLS(t, "b"), "not you", `refuses the connection: \"not you\"`,
 		},
 		"without a certificate": {
-			nil, permissiveTLS(t, "b"), `the peer refuses the connection: "connections to this node need a certificate"`,
+			nil, permissiveTLS(t, "b"),
+			`the peer refuses the connection: "connections to this node need a certificate"`,
 			"connections to this node need a certificate",
 		},
 		"without a certificate at the other side": {

@@ -112,7 +112,7 @@ func TestADryRunSaysThatItWritesNoResult(t *testing.T) {
 }
 
 func TestFlagsOverrideTheRateAndDurationOfAJobFile(t *testing.T) {
-	server := newLoggingTarget(t, func(int, *http.Request) int { return http.StatusOK }) // a target that counts requests
+	server := newLoggingTarget(t, func(int, *http.Request) int { return http.StatusOK }) // counts requests
 	job := jobFile(t, "name: long\nthresholds: {send_lag_p99: 1h}\ntarget: "+server.URL+"\n"+
 		`workflows: [{name: a, rate: 50/s, duration: 5h, http: {url: /}}]`)
 	code, out, stderr := windtunnel(t, "run", job, "--rate", "20/s", "--for", "200ms")

@@ -16,7 +16,6 @@ func TestAJobAtATargetThatIsNotAllowedIsRefusedBeforeAnythingIsSent(t *testing.T
 	target := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { received.Add(1) }))
 	defer target.Close()
 	up := start(t, "up", "--listen", "127.0.0.1:0", "--datacenters", "dc", "--workers", "1", "--allow-targets", "::1")
-	// up.said is the first line of the command's output.
 	gate := regexp.MustCompile(`--gate (\S+);`).FindStringSubmatch(up.firstLine)[1]
 	code, out, problems := windtunnel(t, "run", target.URL, "--rate", "50/s", "--for", "200ms", "--gate", gate)
 	require.Equal(t, 4, code, problems)

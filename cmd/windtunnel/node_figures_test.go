@@ -73,7 +73,8 @@ func takeover(t *testing.T, role string) time.Duration {
 	}
 	work("worker-1")
 	target := newCountingTarget(t)
-	submitted := startCommand(t, "run", jobFile(t, strings.ReplaceAll(takeoverJob, "%s", target.URL)), "--gate", at, "--detach")
+	submitted := startCommand(t, "run", jobFile(t, strings.ReplaceAll(takeoverJob, "%s", target.URL)),
+		"--gate", at, "--detach")
 	job := submitted.job()
 	submitted.end()
 	target.awaitRequests(t, 100)

@@ -44,7 +44,7 @@ type process struct {
 // longer than any test takes.
 const testTimeout = 5 * time.Minute
 
-// startManager starts the manager of a datacenter. The function patience adds flags for fast heartbeats and shutdown.
+// startManager starts the manager of a datacenter. withTestTimings adds flags for fast heartbeats and shutdown.
 func (f *fleet) startManager(dc, listen string) {
 	f.start(dc, withTestTimings("manager", "--datacenter", dc, "--listen", listen,
 		"--gate", f.nodes["gate"].address)...)
@@ -268,7 +268,7 @@ func (p *process) awaitOutput(text *regexp.Regexp) bool {
 	}
 }
 
-// await is like writes, but fails the test.
+// await is like awaitOutput, but fails the test.
 func (p *process) await(t *testing.T, text *regexp.Regexp) {
 	t.Helper()
 	require.True(t, p.awaitOutput(text), "%v has ended without %q", p.Args[1:], text)

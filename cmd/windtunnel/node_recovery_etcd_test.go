@@ -17,8 +17,8 @@ import (
 // startOnEtcd starts an etcd with further flags, and a cluster whose gate stores its jobs there.
 //
 // Each recoverFrom function of this file tests one row of "Recovering a cluster" in docs/operating/outages.md. A trial
-// has the cluster and the row: r.command and r.message take the row's next command and message, and r.sees waits until
-// a process has written the next message.
+// has the cluster and the row: r.command and r.message take the row's next command and message, and r.awaitNextMessage
+// waits until a process has written the next message.
 func (r *trial) startOnEtcd(members int, flags ...string) *etcdcluster.Cluster {
 	need.Program(r.t, "etcdctl")
 	etcd := startEtcd(r.t, members, flags...)

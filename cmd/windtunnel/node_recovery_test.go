@@ -27,8 +27,8 @@ import (
 // startCluster starts a gate with further arguments, a manager, and a worker with two cores.
 //
 // Each recoverFrom function of this file tests one row of the table "Recovering a cluster" on the recovery page,
-// docs/operating/outages.md. Its trial (see node_recovery_page_test.go) has the row's messages and commands: r.sees
-// waits for the next message, and r.do(r.command()) runs the next command.
+// docs/operating/outages.md. Its trial (see node_recovery_page_test.go) has the row's messages and commands:
+// r.awaitNextMessage waits for the next message, and r.runScript(r.command()) runs the next command.
 func (r *trial) startCluster(gate ...string) {
 	r.start("gate", append([]string{"gate", "--listen", "127.0.0.1:0", "--retention", "1h"}, gate...)...)
 	r.set("WINDTUNNEL_GATE", r.nodes["gate"].address)

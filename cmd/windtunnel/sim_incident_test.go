@@ -53,7 +53,8 @@ func TestTheResultOfARealIncidentLeadsToItsBug(t *testing.T) {
 			t.Logf("%s\nCPU time: %v", found.output, found.ProcessState.UserTime()+found.ProcessState.SystemTime())
 
 			seeds := need.AtFull(20, 100)
-			require.Zero(t, f.run(search(calm, seeds)...).awaitExit(), "without the incident's events, the bug is hidden")
+			require.Zero(t, f.run(search(calm, seeds)...).awaitExit(),
+				"without the incident's events, the bug is hidden")
 			code, out, problems := windtunnel(t, search(disturbed, seeds)...)
 			require.Zero(t, code, "without the bug:\n%s%s", out, problems)
 

@@ -98,7 +98,8 @@ func TestFlakyImitatesABusyMachine(t *testing.T) {
 }
 
 func TestFlakyExplainsAFailureThatIsFollowedByAHang(t *testing.T) {
-	out := flakySearchIn(t, "testdata/suites")(exitcode.Failed, "--flaky", "TestHangsAfterItsFailure", "--shrink", "10m")
+	out := flakySearchIn(t, "testdata/suites")(exitcode.Failed,
+		"--flaky", "TestHangsAfterItsFailure", "--shrink", "10m")
 	require.Regexp(t, `(?s)wrong result.*when a goroutine is delayed.*fails? in the same way`, out)
 	files, err := filepath.Glob("testdata/failures/*.json")
 	require.NoError(t, err)

@@ -34,8 +34,8 @@ func measuredBy(number uint64, k int64, datacenter string, requests, total uint6
 func TestASessionEndsWhenItsGateIsGoneAndReturnsWhatItHas(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		var silentSince core.Instant
-		// play runs its first function as the gate, and its second as the client's user. s.follow submits a job, and
-		// subscribes to it.
+		// play runs its first function as the gate, and its second as the client's user. s.submitAndFollow submits a
+		// job, and subscribes to it.
 		play(r, func(s *stage) {
 			s.push(measuredBy(1, 1, "a", 3, 3), measuredBy(2, 2, "a", 4, 7), measuredBy(3, 3, "b", 2, 9))
 			s.sleep(time.Minute) // the gate responds, and has nothing to push

@@ -22,7 +22,7 @@ import (
 )
 
 // playExact runs two scripts once, in a World in which no task is delayed: gate acts as a fake gate, and user calls the
-// client, which is s.at. The client takes the given rare branches.
+// client, which is s.underTest. The client takes the given rare branches.
 func playExact(t *testing.T, gate func(s *stage), user func(s *stage, env core.Env), rare ...string) {
 	t.Helper()
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {

@@ -298,8 +298,8 @@ func (s *Session) position() (after uint64, ended, closed bool) {
 	return s.last, s.totals.Final != nil, s.closed
 }
 
-// awaitSilence returns when nothing was received from the gate for the given duration, or when s.closed or s.overtaken
-// is set.
+// awaitSilence returns when nothing was received from the gate for the given duration, or when s.closed or
+// s.mustResubscribe is set.
 func (s *Session) awaitSilence(silence time.Duration) {
 	since := s.client.env.Now()
 	for s.client.ctx.Err() == nil {

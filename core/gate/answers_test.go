@@ -23,7 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// contested is a ledger whose lease another gate may have. The embedded leased grants the lease until lost is set.
+// contested is a ledger whose lease another gate may have. The embedded leased grants the lease until leaseLost is set.
 type contested struct {
 	leased
 	other bool // another gate has the lease

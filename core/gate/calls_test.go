@@ -13,8 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// The tests in this file use play, which runs a gate with one scripted peer (the stage) that acts as both manager and
-// client. s.job submits a job with the workflow "wf" and the further workflows that it names, and waits until their
+// The tests in this file use runScript, which runs a gate with one scripted peer (the stage) that acts as both manager
+// and client. s.job submits a job with the workflow "wf" and the further workflows that it names, and waits until their
 // attempts are open. s.end reports a workflow as completed.
 func TestClosingAStreamIsIdempotent(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {

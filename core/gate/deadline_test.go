@@ -13,8 +13,8 @@ import (
 
 // The time in the queue does not count towards a job's deadline.
 //
-// s.full makes the datacenter refuse jobs for lack of room, and s.beat lets time pass while the datacenter sends
-// heartbeats.
+// s.noRoom makes the datacenter refuse jobs for lack of room, and s.sendHeartbeats lets time pass while the
+// datacenter sends heartbeats.
 func TestTheDeadlineCountsFromTheStart(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		runScript(r, func(c *Config) { c.Retention = time.Minute }, func(s *stage) {

@@ -19,7 +19,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// leased is a ledger that grants its lease to its only gate. Once lost is set, all calls for the lease fail.
+// leased is a ledger that grants its lease to its only gate. Once leaseLost is set, all calls for the lease fail.
 type leased struct {
 	ledger.Ledger
 	leaseLost bool
@@ -151,7 +151,8 @@ func TestARestartedGateDoesNotNameItselfAsTheLeader(t *testing.T) {
 	runExactScript(t, withLedger, change, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.sleep(time.Second)
 		require.Equal(r, "no gate leads until the lease of its earlier process has ended", s.underTest.StandsBy())
-		require.NoError(r, s.recorder.Logged("INFO no gate leads until the lease of this gate's earlier process has ended"))
+		require.NoError(r,
+			s.recorder.Logged("INFO no gate leads until the lease of this gate's earlier process has ended"))
 	})
 }
 

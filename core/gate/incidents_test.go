@@ -225,7 +225,7 @@ func TestEachIncidentIsCountedAndLogged(t *testing.T) {
 }
 
 // unreleased is a ledger whose lease cannot be released. As for any contested ledger, the field other gives the lease
-// to another gate, and the field lost makes the calls for the lease fail.
+// to another gate, and the field leaseLost makes the calls for the lease fail.
 type unreleased struct{ contested }
 
 func (*unreleased) Release(context.Context, ledger.Candidate) error { return errors.New("no answer") }

@@ -14,8 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// play runs a script against a gate. s.job submits a job and waits until it runs; s.states has the state changes of the
-// gate's jobs, and s.ends has their results.
+// runScript runs a script against a gate. s.job submits a job and waits until it runs; s.states has the state changes
+// of the gate's jobs, and s.ends has their results.
 func TestAGateThatShutsDownRefusesNewJobsAndEndsRunningJobs(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		runScript(r, func(c *Config) { c.StopWithin, c.CancelWait = 4*time.Second, time.Minute }, func(s *stage) {

@@ -84,7 +84,7 @@ func TestAllReplayLogsTogetherAreBounded(t *testing.T) {
 
 func TestSpecificationsOfJobsThatHaveNotEndedAreBounded(t *testing.T) {
 	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
-		// play runs a script against a gate with a changed Config. The stage acts as the gate's client and manager.
+		// runScript runs a script against a gate with a changed Config. The stage acts as its client and manager.
 		runScript(r, func(c *Config) { c.Memory = 64 << 20 }, func(s *stage) {
 			s.register(7) // registers as the manager of "dc", with the boot id 7
 			submit := func(key string) (protocol.Submitted, error) {
@@ -238,7 +238,7 @@ func TestAJobHoldsFewerWindowsOnAGateWithLittleMemory(t *testing.T) {
 }
 
 func TestARestartedGateCountsTheJobsThatHaveNotEnded(t *testing.T) {
-	// runExactScript is like play, but runs once and delays no task.
+	// runExactScript is like runScript, but runs once and delays no task.
 	runExactScript(t, withLedger, nil, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.end(s.job().Job, "wf")
 		running := s.submitNow(submission("other"))
@@ -264,7 +264,8 @@ func TestARestartedGateCountsTheJobsThatHaveNotEnded(t *testing.T) {
 }
 
 func TestAJobWithFullQueuesRefusesEventsWithoutUsingMemory(t *testing.T) {
-	runExactScript(t, inMemory, func(c *Config) { c.JobQueue = minQueue }, func(r *check.Run, s *stage, _ *memory.Disk) {
+	shortQueue := func(c *Config) { c.JobQueue = minQueue }
+	runExactScript(t, inMemory, shortQueue, func(r *check.Run, s *stage, _ *memory.Disk) {
 		s.register(7)
 		g, in := s.underTest.leading(), submission("k")
 		spec, err := g.config.completeSpec(in.Spec)

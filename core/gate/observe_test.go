@@ -28,8 +28,8 @@ func TestALostManagerOffersNoCores(t *testing.T) {
 	require.Equal(t, []DatacenterReport{want}, m.reports(lost+1))
 }
 
-// The tests of this file use the fixtures play, runScriptOn and runExactScript, which run a script against a simulated
-// gate. The script's stage acts as both the gate's manager and its client.
+// The tests of this file use the fixtures runScript, runScriptOn and runExactScript, which run a script against a
+// simulated gate. The script's stage acts as both the gate's manager and its client.
 func TestAGateIsReadyWhileItsLedgerCanBeWritten(t *testing.T) {
 	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
 		disk := &memory.Disk{}

@@ -51,7 +51,8 @@ func (c *Config) belongsTo(o owner, client string) bool {
 // jobs from before the cluster had certificates, and gates may use all jobs.
 func (c *Config) permit(o owner, peer *core.Peer, needed Sharing) error {
 	switch {
-	case peer == nil, peer.Role != "client", c.SharedJobs >= needed, c.belongsTo(o, peer.Name), c.rightsOf(peer.Name).All:
+	case peer == nil, peer.Role != "client", c.SharedJobs >= needed,
+		c.belongsTo(o, peer.Name), c.rightsOf(peer.Name).All:
 		return nil
 	case c.Policy == nil:
 		return rpc.Errorf(rpc.NotPermitted, "the job belongs to %s: the gate's --shared-jobs would have to allow it",

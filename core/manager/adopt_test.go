@@ -19,7 +19,7 @@ import (
 // The tests use stage, a manager with a scripted gate and worker. With stage.noWorker, the worker has not registered
 // when the script begins; stage.adopt lists the jobs that the manager must wait for. stage.running is the worker's
 // response to run requests. With stage.next, the gate allows a successor for a closed attempt, and stage.left is the
-// time that is left of the plan. runs, stops, extends and closes collect the manager's requests.
+// time that is left of the plan. runs, stops, extends and closeRequests collect the manager's requests.
 func (s *stage) adoption() *protocol.Adopt {
 	split, attempts := protocol.Split{}, []protocol.AdoptedAttempt{}
 	for i := range uint32(2) {
@@ -181,7 +181,8 @@ func TestAWorkerThatDoesNotComeBackToARestartedManagerIsLost(t *testing.T) {
 		s.sleep(4 * time.Second)
 		require.Len(r, s.nextRequests, 1)
 		waited := s.nextRequestAt[0].Sub(0)
-		require.GreaterOrEqual(r, waited, surelyStoppedAfter-100*time.Millisecond, "until the worker has surely stopped")
+		require.GreaterOrEqual(r, waited, surelyStoppedAfter-100*time.Millisecond,
+			"until the worker has surely stopped")
 		s.running = protocol.Running{Ended: true, State: protocol.EndCompleted}
 		s.sleep(time.Second)
 		require.Equal(r, uint32(3), s.runs[len(s.runs)-1].Stream.Attempt)

@@ -118,7 +118,7 @@ type attempt struct {
 	state           attemptState
 	rules           *attemptRules // checks the attempt's invariants in simulated runs; nil in production
 	over            atomic.Bool   // !state.mayRun(), for the task that calls its worker
-	cores           atomic.Uint32 // shard.Cores, for the same task; it changes if another workflow takes or frees a core
+	cores           atomic.Uint32 // shard.Cores, for the same task; changes if another workflow takes or frees a core
 	beganAt         core.Instant  // latest time at which the gate can have begun the shard's plan
 	ahead           uint64        // in a successor: how many arrivals earlier attempts may have sent beyond the plan
 	holdsCores      bool          // its cores are not freed yet; also true if it only shares cores

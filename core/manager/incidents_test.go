@@ -58,7 +58,7 @@ var workerLost = []string{
 
 // incidents are things that go wrong while job j runs on one core, with all that the log and the counters show of them.
 //
-// s.program is the Manager under test, and s.seen records its facts and its log. s.ended has the worker report that a
+// s.underTest is the Manager, and s.seen records its facts and its log. s.ended has the worker report that a
 // job's attempt has completed. With the setting next, the gate allows a successor for a closed attempt, and left is the
 // time that remains of its plan.
 var incidents = []struct {
@@ -109,7 +109,8 @@ var incidents = []struct {
 		require.Equal(s.run, "worker w lost: no heartbeat for 16.5s", s.lastResult().Error)
 		require.Len(s.run, roletest.Facts[fact.WorkerHealth](&s.seen), 2)
 	}, counts{"attempts_lost": 1}, workerLost},
-	{"a successor is opened", stage{next: true, left: time.Minute}, (*stage).reportCutOff, counts{"attempts_next": 1}, nil},
+	{"a successor is opened", stage{next: true, left: time.Minute}, (*stage).reportCutOff,
+		counts{"attempts_next": 1}, nil},
 	{"a successor is refused", stage{next: true, left: time.Minute, refuseNext: true}, (*stage).reportCutOff,
 		counts{"next_refused": 1}, []string{"INFO refused method=" + protocol.MethodNextAttempt}},
 	{"a displaced worker returns", stage{}, func(s *stage) {

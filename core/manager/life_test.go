@@ -118,7 +118,8 @@ func TestAWorkersNameBelongsToItsNewestProcess(t *testing.T) {
 			require.NoError(r, err)
 		}
 		require.Len(r, s.nextRequests, 1)
-		require.GreaterOrEqual(r, s.nextRequestAt[0].Sub(old), surelyStoppedAfter, "the previous process may have kept running")
+		require.GreaterOrEqual(r, s.nextRequestAt[0].Sub(old), surelyStoppedAfter,
+			"the previous process may have kept running")
 		require.Equal(r, uint64(2), s.nextRequests[0].Incarnation)
 	})
 }
@@ -211,7 +212,7 @@ func TestAWorkerThatHasLeftIsForgottenAtOnce(t *testing.T) {
 }
 
 func TestAnAttemptIsNotLostBecauseItsWorkerIsSlowToAnswer(t *testing.T) {
-	// While silent is set, the worker responds to no run request. Otherwise it responds with s.running.
+	// While ignoresRuns is set, the worker responds to no run request. Otherwise it responds with s.running.
 	runScript(t, stage{ignoresRuns: true}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.sleep(time.Minute)

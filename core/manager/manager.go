@@ -69,7 +69,7 @@ type Manager struct {
 	jobs              []*job
 	deliveries        []*delivery // transfers of large requests and data files to workers
 	waiting           []*attempt  // closed attempts that await a successor
-	awaited           []*attempt  // attempts taken over from an earlier manager, whose workers still have time to register
+	awaited           []*attempt  // attempts taken over from an earlier manager, whose workers may still register
 	expected          []string    // jobs that the gate has named, and that have not arrived yet
 	idleJobs          []string    // jobs that have arrived without load for this datacenter, and may get some later
 	leaving           role.Shutdown

@@ -41,7 +41,7 @@ type stage struct {
 	workerAlive bool // the worker sends heartbeats
 
 	answered      core.Instant   // when the last acknowledged heartbeat was sent
-	closeTimes    []core.Instant // when each request in closes arrived
+	closeTimes    []core.Instant // when each request in closeRequests arrived
 	closeRequests []protocol.CloseStream
 	results       []protocol.Result
 	holdClose     bool          // the gate does not respond to requests to close an attempt
@@ -60,7 +60,7 @@ type stage struct {
 	ranAt                []core.Instant         // when each request in runs arrived
 	nextRequests         []protocol.NextAttempt // the requests for a successor
 	counts               []stats.Counts         // the counts in the manager's reports of refused streams
-	nextRequestAt        []core.Instant         // when each request in nexts arrived
+	nextRequestAt        []core.Instant         // when each request in nextRequests arrived
 	refuseNext           bool                   // the gate refuses requests for a successor
 	holdNext             bool                   // the gate does not respond to requests for a successor
 	stops                []protocol.Stop

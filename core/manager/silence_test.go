@@ -62,7 +62,8 @@ func TestAManagerWhoseGateWasNeverThereStopsWhatItsWorkersRun(t *testing.T) {
 }
 
 // Workers keep the silence timeout that they got with an attempt, even after their manager restarts with other
-// settings. So the new manager, which adopts the job, must wait that long before it asks for a successor (s.nexts).
+// settings. So the new manager, which adopts the job, must wait that long before it asks for a successor
+// (s.nextRequests).
 func TestAShareKeepsTheSilenceThatItWasSplitWith(t *testing.T) {
 	const workersSilence = 40 * time.Second
 	// The gate tells the manager to adopt the job j. When it closes an attempt, it allows a successor (next), and says

@@ -14,11 +14,13 @@ import (
 )
 
 // In these tests, a stage scripts the manager's gate and its worker "w"; stage.gateHello is the gate's response to a
-// registration. The constant certain is the time after which a worker without acknowledged heartbeats has certainly
+// registration. surelyStoppedAfter is the time after which a worker without acknowledged heartbeats has certainly
 // stopped.
 func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
 	// With next, the gate allows successors for closed attempts; left is the time that is left of their plan.
-	set := stage{noWorker: true, gateHello: &protocol.GateHello{GateBoot: 3, Standby: true}, next: true, left: time.Minute}
+	set := stage{
+		noWorker: true, gateHello: &protocol.GateHello{GateBoot: 3, Standby: true}, next: true, left: time.Minute,
+	}
 	runScript(t, set, func(r *check.Run, s *stage) {
 		hello := workerHello("w", 1, 2)
 		// Several says that the worker knows several managers.
@@ -39,7 +41,8 @@ func TestAManagerThatStandsByHasNoWorkersUntilItLeads(t *testing.T) {
 		require.Len(r, s.nextRequests, 2)
 		for i, next := range s.nextRequests {
 			require.Equal(r, uint64(2), next.Term)
-			require.GreaterOrEqual(r, s.nextRequestAt[i].Sub(leads), earlier+surelyStoppedAfter, "an earlier leader may have answered w")
+			require.GreaterOrEqual(r, s.nextRequestAt[i].Sub(leads), earlier+surelyStoppedAfter,
+				"an earlier leader may have answered w")
 		}
 	})
 }
@@ -49,7 +52,8 @@ func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
 	runScript(t, set, func(r *check.Run, s *stage) {
 		s.start("j", 2)
 		require.Equal(r, uint64(1), s.heartbeat().Term)
-		s.gateHello, s.managerReplaced = &protocol.GateHello{GateBoot: 3, Incarnation: 3, Term: 3, Adopt: []string{"j"}}, true
+		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 3, Term: 3, Adopt: []string{"j"}}
+		s.managerReplaced = true
 		s.sleep(2 * time.Second)
 		s.managerReplaced = false
 		s.sleep(2 * time.Second)
@@ -68,7 +72,8 @@ func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
 // A restarted gate can hand jobs over before the manager receives the response to its registration, which begins a new
 // term.
 func TestJobsAreTakenOverOnlyAfterTheRegistrationIsAnswered(t *testing.T) {
-	runScript(t, stage{gateHello: &protocol.GateHello{GateBoot: 3, Incarnation: 1, Term: 1}}, func(r *check.Run, s *stage) {
+	set := stage{gateHello: &protocol.GateHello{GateBoot: 3, Incarnation: 1, Term: 1}}
+	runScript(t, set, func(r *check.Run, s *stage) {
 		s.managerReplaced, s.ignoresHello = true, true
 		s.sleep(2 * time.Second)
 		_, err := call[protocol.Taken](s, protocol.MethodAdopt, s.adoption())

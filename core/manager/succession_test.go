@@ -17,10 +17,10 @@ import (
 // Each of these happens while the gate has not responded to the request for a successor.
 //
 // The fixture stage (node_test.go) plays the gate and the worker "w". s.reportCutOff makes the worker end its attempt
-// early, with load left for a successor. s.register(2) registers a new process under the worker's name. s.nexts and
-// s.closes have the manager's requests to open a successor and to close an attempt. The fields next and left are the
-// gate's response to a close: a successor is allowed, and the plan has that much time left. With holdNext, the gate
-// does not respond to requests for a successor.
+// early, with load left for a successor. s.register(2) registers a new process under the worker's name.
+// s.nextRequests and s.closeRequests have the manager's requests to open a successor and to close an attempt. The
+// fields next and left are the gate's response to a close: a successor is allowed, and the plan has that much time
+// left. With holdNext, the gate does not respond to requests for a successor.
 func TestWhatHappensWhileASuccessorIsRequested(t *testing.T) {
 	set := stage{next: true, left: time.Minute, holdNext: true, gateHello: inTerm(1)}
 	script := func(name string, f func(r *check.Run, s *stage)) {
@@ -78,7 +78,7 @@ func TestAManagerThatStandsByForgetsWhatIsOutOfDate(t *testing.T) {
 	})
 }
 
-// stoppedBy adds the duration "certain" to the manager's last response to a worker's heartbeat. If it has sent none in
+// stoppedBy adds surelyStoppedAfter to the manager's last response to a worker's heartbeat. If it has sent none in
 // this term, it counts from the start of the term, unless the workers are known to have ended before the manager
 // booted.
 func TestWhenAWorkerHasCertainlyStopped(t *testing.T) {

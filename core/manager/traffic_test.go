@@ -163,7 +163,8 @@ func TestMarksGoToTheirWorkersInOneMessageEach(t *testing.T) {
 }
 
 func TestWhatCannotBeSentIsCounted(t *testing.T) {
-	playExact(t, stage{noWorker: true, configure: func(c *Config) { c.Gate = "nobody:1" }}, func(r *check.Run, s *stage) {
+	set := stage{noWorker: true, configure: func(c *Config) { c.Gate = "nobody:1" }}
+	playExact(t, set, func(r *check.Run, s *stage) {
 		s.register(1)
 		s.report(1, true)
 		s.underTest.members[0].address = "nobody:1"
@@ -377,7 +378,9 @@ func TestRareBranchesChangeWhenAndWhatIsRelayed(t *testing.T) {
 }
 
 func TestAManagerPausesBetweenRegistrationsThatFail(t *testing.T) {
-	set := stage{noWorker: true, ignoresHello: true, configure: func(c *Config) { c.Heartbeat = 100 * time.Millisecond }}
+	set := stage{
+		noWorker: true, ignoresHello: true, configure: func(c *Config) { c.Heartbeat = 100 * time.Millisecond },
+	}
 	playExact(t, set, func(r *check.Run, s *stage) {
 		s.sleep(time.Minute)
 		require.InDelta(r, 22, s.registrations, 6, "each takes up to 2 s, and a pause of about 1 s follows")

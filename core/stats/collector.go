@@ -49,12 +49,12 @@ type Collector struct {
 	ended         bool
 
 	held           []heldWindow // the windows in memory, ascending
-	firstOpen      int          // held[open:] are the open windows
+	firstOpen      int          // held[firstOpen:] are the open windows
 	pending        []*window    // closed, and changed since they were last taken
 	droppedThrough int64        // no window up to here can be opened any more
 
 	total        Counts                    // everything applied
-	planned      uint64                    // total plus what workers of closed streams counted beyond it; fits in 64 bits
+	planned      uint64                    // total plus what closed streams' workers counted beyond it; fits in 64 bits
 	outside      [UnwindowedReasons]Counts // unwindowed counts, by reason
 	late         uint64                    // the number of late entries
 	lag          Sketch                    // how late the late entries were

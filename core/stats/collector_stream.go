@@ -20,7 +20,7 @@ type stream struct {
 
 	opened, ended           int64  // the windows in which it was opened and closed, by the job's clock
 	firstWindow, lastWindow int64  // the windows of its first and last applied entry, once next > 1
-	lastCounted             int64  // the last window that was counted in covered
+	lastCounted             int64  // the last window that was counted in windowCount
 	windowCount             uint64 // the number of windows that contain entries of the stream
 	merged                  uint64 // the sum of Entry.Merged
 

@@ -81,7 +81,7 @@ func (c *Collector) window(k int64) (*window, Unwindowed) {
 	w := &window{k: k}
 	c.held = slices.Insert(c.held, i, heldWindow{k, w})
 	if k <= c.closedThrough {
-		c.firstOpen++ // c.held[c.open:] are the open windows
+		c.firstOpen++ // c.held[c.firstOpen:] are the open windows
 	}
 	return w, 0
 }

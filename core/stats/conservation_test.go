@@ -7,8 +7,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever the network does, the gate's Collector (m.owner) counts each request that a worker executed exactly once: as
-// applied to the totals, or as refused because it came too late. The actions are methods of model, in model_test.go.
+// Whatever the network does, the gate's Collector (m.underTest) counts each request that a worker executed exactly
+// once: as applied to the totals, or as refused because it came too late. The actions are methods of model, in
+// model_test.go.
 func TestWhatWasExecutedIsAppliedOrRefusedWhateverTheNetworkDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)

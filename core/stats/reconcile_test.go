@@ -175,7 +175,7 @@ func TestSeveralAttemptsOfAShardAddUp(t *testing.T) {
 	}
 }
 
-// attempt returns the stream of an attempt of the shard that reconciled checks.
+// attempt returns the stream of an attempt of the shard that requireReconciled checks.
 func attempt(number uint32) Stream {
 	s := testStream(0)
 	s.Attempt = number

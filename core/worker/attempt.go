@@ -38,10 +38,10 @@ type attempt struct {
 	clock           stats.Clock   // the job's clock; it takes instants of planClock
 	clockAhead      time.Duration // how far the wall clock was ahead of the job's clock
 	tally           load.Tally    // where the engine records its requests
-	recorded        stats.Tally   // recorded since the last call of absorb; empty in between
+	recorded        stats.Tally   // recorded since the last call of drainTally; empty in between
 	inFlight        inFlight      // estimates how long the requests in flight have waited
 	soFar           soFar         // all that the attempt has measured so far
-	window          int64         // the window of the last call of absorb
+	window          int64         // the window of the last call of drainTally
 	hasSteps        bool          // its engine has recorded steps, or requests of iterations
 	hasExtraTallies bool          // its entries may have stats.Entry.Measured or stats.Entry.Waiting
 	hasFailures     bool          // it has recorded failures with their replies

@@ -28,8 +28,8 @@ func slowToStop(arrivals int) func(*Config) {
 	})
 }
 
-// In these tests, the script plays the worker's manager, and s.at is the Worker under test. With s.times.NoGate, the
-// manager tells the worker that it has no gate, so that the worker stops its load (is cut off).
+// In these tests, the script plays the worker's manager, and s.at is the Worker under test. With s.managerReply.NoGate,
+// the manager tells the worker that it has no gate, so that the worker stops its load (is cut off).
 func TestTheFirstReasonToStopDecidesHowAnAttemptEnds(t *testing.T) {
 	playWithoutDelays(t, slowToStop(1), func(r *check.Run, s *stage) {
 		s.start(time.Minute)

@@ -64,7 +64,7 @@ func (l *leases) release(old *lease) {
 	l.held = slices.DeleteFunc(l.held, func(x *lease) bool { return x == old })
 }
 
-// holds reports whether a lease still holds. It reads answered before x.ended, because renew writes them in the
+// holds reports whether a lease still holds. It reads lastAcked before x.ended, because renew writes them in the
 // opposite order: so a concurrent renew cannot make an expired lease look valid.
 func (l *leases) holds(x *lease, now core.Instant) bool {
 	return l.silent(now) < x.silence && !x.ended.Load()

@@ -56,7 +56,8 @@ func TestTheManagerSetsHowLongLoadRunsWithoutAResponse(t *testing.T) {
 			s.sleep(2 * time.Second)
 			s.ignoresBeats = true // the manager stops responding to heartbeats
 			s.sleep(40 * time.Second)
-			require.Less(r, s.lastRequestAt.Sub(s.lastAckedAt), silence, "no request is sent after the lease has expired")
+			require.Less(r, s.lastRequestAt.Sub(s.lastAckedAt), silence,
+				"no request is sent after the lease has expired")
 			require.Greater(r, s.lastRequestAt.Sub(s.lastAckedAt), silence-time.Second, "the load runs until then")
 		})
 	}
@@ -84,7 +85,7 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 		require.Equal(r, sent, s.sent)
 		require.Len(r, s.endFacts, 1)
 		require.Equal(r, protocol.EndCutOff, s.endFacts[0].State)
-		// s.ends has the facts that load has ended, and s.ended the worker's reports of that to its manager.
+		// s.endFacts has the facts that load has ended, and s.ended the worker's reports of that to its manager.
 		require.Empty(r, s.ended, "what was measured is kept until a gate has it")
 		s.managerReply.NoGate, s.sendsMarks = false, true
 		s.sleep(5 * time.Second)

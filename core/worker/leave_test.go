@@ -14,8 +14,8 @@ import (
 // job would wait for a process that has ended.
 func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
 	playSeeds(t, func(r *check.Run, s *stage) {
-		// s.times is the manager's response to each heartbeat, and s.beat is the worker's latest heartbeat. Assigned
-		// means that cores of the worker are allocated.
+		// s.managerReply is the response to each heartbeat, and s.lastHeartbeat is the worker's latest heartbeat.
+		// Assigned means that cores of the worker are allocated.
 		s.managerReply.Assigned = check.Draw(r, "a job was just allocated", true, false)
 		s.worker.Stop()
 		s.sleep(300 * time.Millisecond)

@@ -42,7 +42,7 @@ func (w *Worker) closeEndedWindows(now core.Instant) {
 	}
 }
 
-// flush is like cut, but also makes entries of the windows that have not ended.
+// flush is like closeEndedWindows, but also makes entries of the windows that have not ended.
 func (w *Worker) flush() {
 	for _, a := range w.attempts {
 		if !a.hasEnded() {

@@ -20,7 +20,7 @@ func TestAWorkerObeysOnlyCancellationsThatApplyToItsJob(t *testing.T) {
 			orders := &stops.List{Orders: []stops.Order{{Job: "j", By: stops.Owner{Client: client}}}}
 			_ = s.call(stops.WorkerMethod, orders) // it is one way, and gets no response
 			s.sleep(3 * time.Second)
-			require.Len(r, s.endFacts, ends, client) // s.ends has the attempts whose load has ended
+			require.Len(r, s.endFacts, ends, client) // s.endFacts has the attempts whose load has ended
 		}
 	})
 }

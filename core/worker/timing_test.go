@@ -25,8 +25,8 @@ import (
 // numbers returns the numbers of the entries that have arrived, and forgets these entries.
 //
 // In these tests, playWithoutDelays runs a script that acts as the manager of one simulated worker, without delays. The
-// script controls the manager through a stage: s.at is the Worker, s.marking makes the manager acknowledge entries, and
-// s.deaf makes it ignore heartbeats.
+// script controls the manager through a stage: s.at is the Worker, s.sendsMarks makes the manager acknowledge
+// entries, and s.ignoresBeats makes it ignore heartbeats.
 func (s *stage) numbers() (numbers []uint64) {
 	for _, e := range s.entries {
 		numbers = append(numbers, e.N)

@@ -37,7 +37,7 @@ type Run struct {
 	helpers            map[string]bool   // the functions that have called Helper
 	reached            map[string]uint64 // the number of calls of Reached, by name
 	steps              bool              // some invariant is checked after every step
-	unknown            []string          // the names of the histories whose linearizability could not be decided in time
+	unknown            []string          // the names of the histories whose linearizability was not decided in time
 	responded          []string          // the names of the judged histories with a response
 	silentHistories    []string          // the names of the judged histories without any response
 	invariantAddedLate bool              // a per-step invariant was added after the last World had run

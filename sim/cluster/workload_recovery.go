@@ -148,7 +148,8 @@ func (w *workload) awaitServers(r recovery, since moment) []silence {
 		}
 		silent := w.history.silentSince(since, namesOf(w.servers))
 		waits := slices.ContainsFunc(silent, func(s silence) bool {
-			return w.allMustRecover || s.noRead && servedBySeveral(w.history.reads) || s.noWrite && servedBySeveral(w.history.writes)
+			return w.allMustRecover || s.noRead && servedBySeveral(w.history.reads) ||
+				s.noWrite && servedBySeveral(w.history.writes)
 		})
 		if !waits || !time.Now().Before(end) {
 			return silent

@@ -18,7 +18,7 @@ import (
 )
 
 // campaign runs a campaign and returns its reports. Most tests use two dice-throwing scenarios from another test file:
-// rare fails in 5 of 216 schedules, and safe never fails.
+// rare fails in 5 of 216 schedules, and safeScenario never fails.
 //
 // In a Campaign, Base is the first seed, Collect continues after a failure, and TwinEvery says how often a seed runs
 // twice to check determinism (-1: never). Diverged is set if two runs of one seed differ.
@@ -134,7 +134,8 @@ func TestCollectReportsTheRunWithTheFewestChoices(t *testing.T) {
 func TestSeedsAreDistributedEvenly(t *testing.T) {
 	var order []string
 	campaign(t, explore.Campaign{
-		Scenarios: []explore.Scenario{safeScenario, {Name: "toys/other", Body: safeScenario.Body}}, Seeds: 3, Parallel: 1,
+		Scenarios: []explore.Scenario{safeScenario, {Name: "toys/other", Body: safeScenario.Body}},
+		Seeds:     3, Parallel: 1,
 		Each: func(ran explore.Ran) { order = append(order, ran.Scenario) },
 	})
 	assert.Equal(t, []string{

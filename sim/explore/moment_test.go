@@ -44,7 +44,7 @@ func armedRun(chooser choice.Chooser, keep bool) explore.Outcome {
 	return o
 }
 
-// armedFailure returns a failing run of armed, and its failure file.
+// armedFailure returns a failing run of armedRun, and its failure file.
 func armedFailure(t *testing.T) (explore.File, explore.Outcome) {
 	t.Helper()
 	choices := explore.Choices{"pick n1#0/gun 9": 1, "pick n1#0/gun 29": 10}

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// earlier returns a variant of armed, a test body that fails if two particular choices have certain answers (see
+// earlier returns a variant of armedRun, a test body that fails if two particular choices have certain answers (see
 // moment_test.go). The variant behaves as if an edit had added more choices before the first choice. A negative number
 // removes choices.
 func earlier(more int) explore.Body {
@@ -39,7 +39,7 @@ func (r renumbered) Choose(c choice.Choice) int {
 }
 
 func TestAFailureWithRenumberedChoicesIsFoundInASimilarSchedule(t *testing.T) {
-	file, _ := armedFailure(t) // a failure file of armed
+	file, _ := armedFailure(t) // a failure file of armedRun
 	for _, by := range []int{1, -1, 2, -2} {
 		answer, err := explore.ReplayNearby(context.Background(), file, earlier(by), 50)
 		require.NoError(t, err)

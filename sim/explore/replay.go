@@ -83,8 +83,8 @@ func replayOnce(f File, body Body, fallback choice.Chooser) (Answer, error) {
 	outcome.Failure = failureOrUnjudged(outcome)
 	answer := Answer{
 		Outcome: outcome, Asked: recorder.Asked(), Choices: recorder.Answers(),
-		NeverAsked: replayer.NeverAsked(), OutOfRange: replayer.OutOfRange(), changedSettings: draws.unfit(outcome.Config),
-		Platform: platformChanges(f, outcome),
+		NeverAsked: replayer.NeverAsked(), OutOfRange: replayer.OutOfRange(),
+		changedSettings: draws.unfit(outcome.Config), Platform: platformChanges(f, outcome),
 	}
 	switch {
 	case outcome.Failure == nil:

@@ -33,7 +33,7 @@ func twoOrderBug(w *sim.World) {
 	}
 }
 
-// findBug searches for the bug of the function twice, and returns its only failure.
+// findBug searches for the bug of twoOrderBug, and returns its only failure.
 func findBug(t *testing.T, base uint64, seeds, parallel int) explore.Found {
 	t.Helper()
 	r := campaign(t, explore.Campaign{

@@ -129,7 +129,8 @@ func TestWhatARunDoesNotCompareIsNamed(t *testing.T) {
 			if _, assigned := program.AssignedWork(); assigned {
 				_, _, _ = c.search(t.Context()) // search ends the test.
 			}
-			p, err := c.runInChild(t.Context(), program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
+			p, err := c.runInChild(t.Context(),
+				program.Work{Programs: []string{"Do;Do"}, Runs: minRuns, For: time.Minute})
 			require.NoError(t, err)
 			require.Regexp(t, way.want, p.String())
 		})

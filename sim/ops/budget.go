@@ -61,7 +61,8 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 		records.Unconfirmed.Send(c.t.Name(), "")
 	case o.end == endless:
 		c.runs.SetAside(account.TimedOut, 1)
-	case isOurs, c.budget.spent, o.end == undecided, s.repeatedCallBlocks(o), c.realTime && o.has(running), !o.has(returned):
+	case isOurs, c.budget.spent, o.end == undecided, s.repeatedCallBlocks(o),
+		c.realTime && o.has(running), !o.has(returned):
 		c.runs.SetAside(account.Inconclusive, 1)
 	default:
 		c.runs.Passed++

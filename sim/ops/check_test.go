@@ -69,7 +69,8 @@ repeat it: go test -run '^TestLostUpdateIsFound$/Add;Add'
 }
 
 func TestDoubleCloseIsFound(t *testing.T) {
-	found, text := findBug(t, func() *doubleClose { return &doubleClose{done: make(chan struct{})} }, (*doubleClose).Close)
+	found, text := findBug(t, func() *doubleClose { return &doubleClose{done: make(chan struct{})} },
+		(*doubleClose).Close)
 	require.Equal(t, program.Panics, found.Kind)
 	require.Contains(t, text, "Close() panics: close of closed channel\n")
 	requireShort(t, found.Program, "Close", "Close")
@@ -224,10 +225,11 @@ func TestStatesAreComparedOnlyAfterAPossibleOrder(t *testing.T) {
 	}
 	// The specification has the outcomes of two sequential orders. orderInsufficient says that results depend on more
 	// than the order of the calls.
-	s := &specification{c: c, p: p, orders: p.Orders(), orderInsufficient: true, triedMoreRuns: true, runs: []sequentialRun{
-		{outcome{results: results("1", "new", "new")}, []int{0, 1}},
-		{outcome{results: results("1", "old", "new")}, []int{1, 0}},
-	}}
+	s := &specification{c: c, p: p, orders: p.Orders(), orderInsufficient: true, triedMoreRuns: true,
+		runs: []sequentialRun{
+			{outcome{results: results("1", "new", "new")}, []int{0, 1}},
+			{outcome{results: results("1", "old", "new")}, []int{1, 0}},
+		}}
 	found := outcome{results: results("1", "old", "old"), times: [][2]int64{{1, 3}, {2, 4}, {5, 6}}}
 	require.Equal(t, program.WrongState, s.judge(found))
 	found.times = [][2]int64{{1, 2}, {3, 4}, {5, 6}}
@@ -487,7 +489,9 @@ func TestCallsThatHangAfterUnfinishedWorkAreNoFinding(t *testing.T) {
 	c := newChecker(t, func() *warming { return &warming{} },
 		[]any{(*warming).Take, (*warming).Destroy, Last((*warming).Close)})
 	require.NoError(t, c.validate("", 0))
-	found, done := c.runPrograms(program.Work{Programs: []string{"before:Take,Take;Destroy;after:Take,Close"}, Runs: 20})
+	found, done := c.runPrograms(program.Work{
+		Programs: []string{"before:Take,Take;Destroy;after:Take,Close"}, Runs: 20,
+	})
 	require.Nil(t, found)
 	require.Equal(t, 20, done.Runs)
 }

@@ -55,7 +55,7 @@ type run struct {
 	knownBlocked []int // like blocked, from an earlier run of the same order
 
 	callTimedOut     bool   // a call did not return within Patience
-	timedOutInSetup  bool   // like waited, for a call that is made before the goroutines start
+	timedOutInSetup  bool   // like callTimedOut, for a call that is made before the goroutines start
 	concurrent       bool   // goroutines may be delayed
 	callerGoroutines uint64 // goroutines that the run has started to make calls
 	startedDuring    uint64 // goroutines that have started during the run

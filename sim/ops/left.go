@@ -34,7 +34,9 @@ func (c *checker) takeCensus() census {
 	next, stop := iter.Pull(func(yield func(int) bool) { yield(thisGoroutine().ID) })
 	newest, _ := next()
 	stop()
-	return census{offset: newest - int(goroutinesStarted()), all: program.Goroutines(allStacks()), isSeeded: c.underScheduler}
+	return census{
+		offset: newest - int(goroutinesStarted()), all: program.Goroutines(allStacks()), isSeeded: c.underScheduler,
+	}
 }
 
 // startedBy returns the goroutines that a run has started. It excludes goroutines that leftover goroutines of an
@@ -76,9 +78,9 @@ func (s *specification) mayHaveLeaked(o outcome) bool {
 		slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
 }
 
-// leaks reports whether a run has left goroutines that no sequential order leaves, and sets s.stuck to them. It reruns
-// the orders now, so that their goroutines have had no more time to end than the goroutines of the run. In the mode
-// awaitBackground, a call's background work finishes before the next call.
+// leaks reports whether a run has left goroutines that no sequential order leaves, and sets s.leftGoroutines to them.
+// It reruns the orders now, so that their goroutines have had no more time to end than the goroutines of the run. In
+// the mode awaitBackground, a call's background work finishes before the next call.
 func (s *specification) leaks(o outcome) bool {
 	var orders []*run
 	for _, order := range s.orders {
@@ -113,7 +115,8 @@ const longWait = 3 * time.Second
 const maxPatiences = 100
 
 // isOurHang reports whether a hang in a generated test may be due to a wrong guess of the generator, and not to a bug,
-// and sets s.stuck. Patience may be too short, or a call may block by design: no test author has specified either.
+// and sets s.leftGoroutines. Patience may be too short, or a call may block by design: no test author has specified
+// either.
 func (s *specification) isOurHang(o outcome) bool {
 	if !s.c.isGenerated() {
 		return false

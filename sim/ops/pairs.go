@@ -20,7 +20,7 @@ func Beside(name string, others ...string) Setting {
 }
 
 // concurrentOperation returns the index of the first operation that has the name and may be called concurrently, or -1.
-// An operation that is marked as first or end is called only before or after the concurrent calls.
+// An operation that is marked as first or afterAll is called only before or after the concurrent calls.
 func (c *checker) concurrentOperation(name string) int {
 	return slices.IndexFunc(c.operations, func(o Operation) bool { return o.name == name && !o.first && !o.afterAll })
 }

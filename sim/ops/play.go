@@ -72,7 +72,7 @@ const (
 )
 
 // runPrograms runs programs until the first finding, the end of the work, or a run that leaves the process unusable
-// (c.spoiled). It reports the progress to the parent process.
+// (c.processUnusable). It reports the progress to the parent process.
 func (c *checker) runPrograms(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
@@ -85,7 +85,8 @@ func (c *checker) runPrograms(w program.Work) (*program.Finding, progress) {
 	if !w.Repeats && !w.Specify { // a single program that is known to fail runs without a step budget
 		c.budget = c.newBudget()
 	}
-	for (w.For == 0 || time.Since(started) < w.For) && runtime.NumGoroutine() < limit && !c.processUnusable && !c.constructorFailed {
+	for (w.For == 0 || time.Since(started) < w.For) && runtime.NumGoroutine() < limit &&
+		!c.processUnusable && !c.constructorFailed {
 		p, ok := c.next(w, done.Programs)
 		if !ok || c.isSurveyOver() {
 			break

@@ -49,10 +49,12 @@ func (c *checker) specificationOf(p program.Program) (s *specification, ok bool)
 	return s, true
 }
 
-// tryOrder adds the run of one sequential order. It returns false if the run makes the program useless; see specify.
+// tryOrder adds the run of one sequential order. It returns false if the run makes the program useless; see
+// specificationOf.
 func (s *specification) tryOrder(order []int) bool {
 	c := s.c
-	o := c.sequential(s.p, order, awaitBackground) // awaitBackground: the background work of each call finishes before the next call
+	// With awaitBackground, the background work of each call finishes before the next call.
+	o := c.sequential(s.p, order, awaitBackground)
 	s.noteSequentialRun(o)
 	if c.misuse == "" && o.has(panicked) {
 		c.misuse = c.describeAll(s.p, o.results)

@@ -25,7 +25,7 @@ func TestAClientDisplacesOnlyItsOwnOrders(t *testing.T) {
 	require.Nil(t, first.Without(func(Order) bool { return true }))
 }
 
-// An order is Permitted if a gate has found that its client may cancel the job. Binds(nil) asks whether the order
+// An order is Permitted if a gate has found that its client may cancel the job. AppliesTo(nil) asks whether the order
 // applies to a job whose owner is not known.
 func TestAJobWithoutAKnownOwnerNeedsAPermittedOrder(t *testing.T) {
 	require.False(t, Order{By: Owner{Client: "ann"}}.AppliesTo(nil))

@@ -14,7 +14,7 @@ type layout struct {
 	// valueIndexes has, for each column, the index of its value in a row. Columns of the file with neither a name nor
 	// values are left out. nil keeps all columns.
 	valueIndexes []int
-	width        int // the number of columns in the title row, including those left out; 0 if kept is nil
+	width        int // the number of columns in the title row, including those left out; 0 if valueIndexes is nil
 }
 
 // values returns the values of a row, one for every column. They may share memory with the row.

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// fastResponse has the raw bytes of a simple HTTP/1.1 response that the fast path, takeBrief, has read.
+// fastResponse has the raw bytes of a simple HTTP/1.1 response that the fast path, readFast, has read.
 type fastResponse struct {
 	status    int
 	text      []byte // valid until the next read of the connection
@@ -32,7 +32,7 @@ func (b *fastResponse) copyInto(got *Answer) {
 func (a *Answer) parseHeader() {
 	if a.head != nil {
 		_, lines, _ := bytes.Cut(a.head, []byte("\n"))
-		// Parsing cannot fail: takeBrief has validated the header.
+		// Parsing cannot fail: readFast has validated the header.
 		header, _ := textproto.NewReader(bufio.NewReader(bytes.NewReader(lines))).ReadMIMEHeader()
 		a.Header, a.head = http.Header(header), nil
 	}
@@ -77,7 +77,8 @@ func readFast(from *bufio.Reader, limit int64, isWanted func(status int) bool) (
 		case equalFold(name, "Content-Encoding"):
 			b.isEncoded = true
 		case equalFold(name, "Connection") && equalFold(value, "keep-alive"):
-		case equalFold(name, "Connection"), equalFold(name, "Transfer-Encoding"), equalFold(name, "Trailer"), equalFold(name, "Set-Cookie"):
+		case equalFold(name, "Connection"), equalFold(name, "Transfer-Encoding"), equalFold(name, "Trailer"),
+			equalFold(name, "Set-Cookie"):
 			return b, false
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
-// checkBrief compares takeBrief, the fast path that parses simple responses, with net/http on the raw response in
+// checkBrief compares readFast, the fast path that parses simple responses, with net/http on the raw response in
 // answer. Both must leave the same bytes of the connection unread. It reports whether the fast path accepted the
 // response.
 func checkBrief(t *testing.T, answer string) (taken bool) {

@@ -111,7 +111,8 @@ func NewClient(ctx context.Context, env core.Env, config Config) (*Client, error
 	if err != nil {
 		return nil, err
 	}
-	return newClient(ctx, env, config, newSpreadingDialer(config.Targets, netdial.Lookup, logDeadAddresses(env.Log))), nil
+	return newClient(ctx, env, config,
+		newSpreadingDialer(config.Targets, netdial.Lookup, logDeadAddresses(env.Log))), nil
 }
 
 // NewClientFor is like NewClient, for the requests of an assignment. It keeps a connection for each request that may be

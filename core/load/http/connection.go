@@ -155,7 +155,7 @@ func (c *connection) readHeader(r *Request, got *Answer) (body io.Reader, f *fai
 	}
 }
 
-// takeBrief is the fast path for a simple response that has arrived as a whole; the function takeBrief parses it. It
+// takeBrief is the fast path for a simple response that has arrived as a whole; readFast parses it. It
 // sets the status, and the body if the caller wants some bytes of it (got.keep). It returns false for any other
 // response.
 func (c *connection) takeBrief(r *Request, got *Answer) bool {

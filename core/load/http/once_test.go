@@ -268,7 +268,7 @@ func TestAStreamThatTheTargetRefusedIsSentAgain(t *testing.T) {
 	b := &callRecorder{}
 	require.NoError(t, run(t, t.Context(), a, b))
 	sum := tallyOf(b).Counts
-	require.EqualValues(t, b.releasedCount, sum.OK) // released counts the arrivals that were started
+	require.EqualValues(t, b.releasedCount, sum.OK) // releasedCount counts the arrivals that were started
 	require.Equal(t, sum.OK, sum.Resent)
 }
 

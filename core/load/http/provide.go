@@ -31,7 +31,7 @@ func newProvider(a load.Assignment) *provider {
 	return p
 }
 
-// isSearching reports whether responses are still searched, so that their bodies must be kept for take.
+// isSearching reports whether responses are still searched, so that their bodies must be kept for extract.
 func (p *provider) isSearching() bool { return p != nil && p.missing.Load() != nil }
 
 // extract searches an OK response for the values that are still missing. Responses are searched in parallel, because

@@ -22,7 +22,8 @@ func (s *sender) send(arrival arrivals.Arrival) {
 	searching := s.provider.isSearching()
 	// Counts records the request when it is about to be written.
 	call := Call{
-		Request: s.request, Planned: arrival.Planned, StatusOnly: !searching, Counts: s.requests, Exchanges: s.exchangesTo,
+		Request: s.request, Planned: arrival.Planned, StatusOnly: !searching,
+		Counts: s.requests, Exchanges: s.exchangesTo,
 	}
 	if searching {
 		call.Keep = maxSearched

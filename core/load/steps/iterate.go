@@ -94,7 +94,9 @@ const invalidPause = time.Second
 func (r *run) iterate(arrival arrivals.Arrival) {
 	u := r.userOf(arrival)
 	it := &u.now
-	*it = iteration{run: r, user: u, seen: append(it.seen[:0], u.seen...), generator: r.source.Iteration(arrival.Number)}
+	*it = iteration{
+		run: r, user: u, seen: append(it.seen[:0], u.seen...), generator: r.source.Iteration(arrival.Number),
+	}
 	it.whole = load.Sample{Planned: arrival.Planned, Sent: r.env.Now()}
 	if cause := it.takeRow(arrival.Number); cause != "" {
 		it.whole.End, it.whole.Outcome, it.whole.Cause = it.whole.Sent, stats.Failed, cause

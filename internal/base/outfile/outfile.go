@@ -66,7 +66,7 @@ func WritePrivate(path string, content []byte) error {
 	return replace(path, 0o600, nil, writing(content))
 }
 
-// writing returns a function for Fill that writes content.
+// writing returns a function for WriteWith that writes content.
 func writing(content []byte) func(io.Writer) error {
 	return func(w io.Writer) error {
 		_, err := w.Write(content)

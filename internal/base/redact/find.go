@@ -39,7 +39,8 @@ func (f Field) isCredential(at place, hasRemarks bool) bool {
 	case at == asParameter && slices.Contains([]string{"code", "ticket", "sig", "key"}, f.Name):
 		return isOpaque(f.Value) || !hasRemarks && hasSecretName(f.Name, f.Value) // as in OAuth, CAS and signed URLs
 	case at == inProse:
-		return len(f.Value) >= minSubstring && IsSecretName(f.Name) && !isRemark(f.Value) && !strings.Contains(f.Value, "/")
+		return len(f.Value) >= minSubstring && IsSecretName(f.Name) && !isRemark(f.Value) &&
+			!strings.Contains(f.Value, "/")
 	case hasRemarks:
 		return IsSecretName(f.Name) && !isRemark(f.Value)
 	}

@@ -17,7 +17,9 @@ func TestEachMutantGetsItsOutcome(t *testing.T) {
 	need.Long(t)
 	var out strings.Builder
 	// size is the number of mutants to sample.
-	o := options{root: "testdata/toy", mutated: []string{"./bank"}, alsoTested: []string{"./audit"}, size: 100, parallel: 1}
+	o := options{
+		root: "testdata/toy", mutated: []string{"./bank"}, alsoTested: []string{"./audit"}, size: 100, parallel: 1,
+	}
 	require.NoError(t, run(t.Context(), o, &out))
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	require.Len(t, lines, 9)

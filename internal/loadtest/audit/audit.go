@@ -97,7 +97,7 @@ func CheckReceived(r *results.Document, received uint64) error {
 	return explains(r, received, r.Requests+Sum(r).RefusedSent-r.Unknown-r.Interrupted)
 }
 
-// CheckReceivedUnderFaults is Explains for a network in which a request may fail before it reaches the target.
+// CheckReceivedUnderFaults is CheckReceived for a network in which a request may fail before it reaches the target.
 func CheckReceivedUnderFaults(r *results.Document, received uint64) error {
 	return explains(r, received, r.OK)
 }

@@ -280,7 +280,8 @@ func (m *Member) remind(c *credentials) {
 		text = "a certificate has ended, and connections fail: replace its file"
 	}
 	if m.reminder.isDue(now, c.firstExpiring.NotAfter, text) {
-		m.config.Log.Warn(text, "certificate", c.firstExpiring.Subject.String(), "until", c.firstExpiring.NotAfter.UTC())
+		m.config.Log.Warn(text, "certificate", c.firstExpiring.Subject.String(),
+			"until", c.firstExpiring.NotAfter.UTC())
 	}
 }
 

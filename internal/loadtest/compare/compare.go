@@ -42,7 +42,7 @@ type Line struct {
 	// percentage points. It is nil if a figure was not measured.
 	Change *Change
 
-	ranges        [2]*results.Range // of A and B; nil unless requests without a response leave a response time uncertain
+	ranges        [2]*results.Range // of A and B; nil unless requests with no response leave a response time uncertain
 	samplesNeeded uint64            // about how many samples each run needs for this quantile to get an interval
 	tags          results.Tags      // of a step, or of a workflow without steps, in B
 	// hasMoreErrors is set for a response time if clearly more requests have failed in B. Failures are often quick, so

@@ -116,8 +116,11 @@ var convertedOptions = map[string]func(c *command, value string) error{
 		c.set("basic", quote(convertVariables(v, inSecret)))
 		return nil
 	},
-	"oauth2-bearer=": func(c *command, v string) error { c.set("bearer", quote(convertVariables(v, inSecret))); return nil },
-	"A/user-agent=":  func(c *command, v string) error { return c.addHeaderLine("User-Agent: " + v) },
+	"oauth2-bearer=": func(c *command, v string) error {
+		c.set("bearer", quote(convertVariables(v, inSecret)))
+		return nil
+	},
+	"A/user-agent=": func(c *command, v string) error { return c.addHeaderLine("User-Agent: " + v) },
 	"e/referer=": func(c *command, v string) error {
 		return c.addHeaderLine("Referer: " + strings.TrimSuffix(v, ";auto"))
 	},

@@ -314,6 +314,8 @@ func (j *job) share(firstCookies bool) {
 	j.requests[0].headers = rest
 	for i := range j.requests[1:] {
 		r := &j.requests[i+1]
-		r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool { return slices.Contains(j.commonHeaders, h) })
+		r.headers = slices.DeleteFunc(r.headers, func(h load.Header) bool {
+			return slices.Contains(j.commonHeaders, h)
+		})
 	}
 }

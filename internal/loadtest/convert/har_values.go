@@ -90,7 +90,8 @@ func (rs *responses) placeholder(v *responseValue) (string, bool) {
 			return "", false
 		}
 		base := v.name
-		if entity := singularEntity(v.name, v.parent); isIDName(v.name) && len(redact.Words(v.name)) == 1 && entity != "" {
+		entity := singularEntity(v.name, v.parent)
+		if isIDName(v.name) && len(redact.Words(v.name)) == 1 && entity != "" {
 			base = entity + "_" + strings.TrimPrefix(v.name, "_")
 		}
 		base = cmp.Or(valueName(base), "value")

@@ -120,7 +120,8 @@ func (a *api) addSwaggerBody(r *request, operation *node, parameters []*node) {
 	in := parameters[0].peekText("in")
 	for i, p := range parameters {
 		if p.peekText("in") != in || in == "body" && i > 0 {
-			r.note("not taken over: the parameter %s, because a request has only one body", p.markRead().peekText("name"))
+			r.note("not taken over: the parameter %s, because a request has only one body",
+				p.markRead().peekText("name"))
 			continue
 		}
 		p.field("in").markRead()

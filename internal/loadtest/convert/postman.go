@@ -50,7 +50,7 @@ func Postman(data []byte, target string) (*File, error) {
 }
 
 // postman is a collection while it is converted. The methods of its nodes (its JSON values) mark what they read, so
-// that unconverted fields can be reported: take marks a whole node, and peek reads without marking.
+// that unconverted fields can be reported: markRead marks a whole node, and peek reads without marking.
 type postman struct {
 	job          job
 	names        names  // the names that requests already have
@@ -109,7 +109,8 @@ func (p *postman) addFolder(folder *node, from inherited) {
 	for _, event := range enabled(folder.field("event")) {
 		if source := scriptOf(event); strings.TrimSpace(source) != "" {
 			p.job.notes = append(p.job.notes, fmt.Sprintf("not taken over: the %s script of %s%s",
-				event.field("listen").text(), cmp.Or(folder.peekText("name"), "the collection"), whichSetsClause(source)))
+				event.field("listen").text(), cmp.Or(folder.peekText("name"), "the collection"),
+				whichSetsClause(source)))
 		}
 	}
 	items := folder.field("item").items()

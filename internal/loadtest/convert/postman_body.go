@@ -9,7 +9,7 @@ import (
 
 // addBody converts the body of a Postman request, and sets it in r. from has the settings of the enclosing folders.
 //
-// Fields of the input that were never read are reported to the user. The method take marks a field as read.
+// Fields of the input that were never read are reported to the user. The method markRead marks a field as read.
 //
 // p.scope.fill converts a text with Postman's variables to the syntax of the job file, in two steps: expand inserts the
 // variables that have a value, and placeholders converts the rest. inBody and inOrigin say where the text is used;

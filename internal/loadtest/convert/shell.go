@@ -176,7 +176,7 @@ func (l *commandLine) redirect(shell *expand.Config, redirect *syntax.Redirect) 
 	return withReason(err)
 }
 
-// markVariables replaces shell variables by markers, which the function variables later turns into placeholders.
+// markVariables replaces shell variables by markers, which convertVariables later turns into placeholders.
 func markVariables(in syntax.Node, shell *expand.Config) (err error) {
 	replace := func(parts []syntax.WordPart) {
 		for i, p := range parts {

@@ -203,7 +203,9 @@ func (j *Job) complete(loadless bool) error {
 		base := load.Target{Method: "GET", URL: j.target, Timeout: time.Second}
 		var field *load.FieldError
 		if err := base.Validate(); errors.As(err, &field) {
-			return &jobspec.Error{Field: "target", Text: field.Value + ": must be " + field.Want + ", or " + BuiltinTarget}
+			return &jobspec.Error{
+				Field: "target", Text: field.Value + ": must be " + field.Want + ", or " + BuiltinTarget,
+			}
 		}
 	}
 	for i := range j.Spec.Workflows {

@@ -325,9 +325,10 @@ var answerKeys = []key[workflow]{
 // dataKeys describe the data file, whose rows requests use.
 var dataKeys = []key[workflow]{
 	{
-		name: "data.file", dest: func(w *workflow) any { return &w.data.path }, example: "users.csv", ifAbsent: "no data",
-		bounds: upTo(datafile.MaxLargeFile>>30, " GiB"),
-		text:   "CSV or JSON Lines; requests use a row's values as ${email}",
+		name: "data.file", dest: func(w *workflow) any { return &w.data.path }, example: "users.csv",
+		ifAbsent: "no data",
+		bounds:   upTo(datafile.MaxLargeFile>>30, " GiB"),
+		text:     "CSV or JSON Lines; requests use a row's values as ${email}",
 	}, {
 		name: "data.order", dest: func(w *workflow) any { return &w.data.order }, example: rows.Shuffled.String(),
 		def: rows.InOrder.String(), bounds: rows.InOrder.String() + " or " + rows.Shuffled.String(),

@@ -256,7 +256,8 @@ func (v *View) table(title string, lines []series.Line, width int) []string {
 		if counts.Failed > 0 {
 			errors = paint(red, errors)
 		}
-		out = append(out, padded(safeText(l.Name, name), name)+fmt.Sprintf("%10d%s%11s%11s", counts.OK, errors, p50, p99))
+		numbers := fmt.Sprintf("%10d%s%11s%11s", counts.OK, errors, p50, p99)
+		out = append(out, padded(safeText(l.Name, name), name)+numbers)
 	}
 	return out
 }

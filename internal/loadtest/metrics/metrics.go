@@ -98,7 +98,8 @@ func jobMetrics(j *gate.JobReport, emit func(prometheus.Metric)) {
 	t, _, planned := j.Status.InRequests()
 	id, name := j.Status.Job, j.Name
 	jobRequests.with(nil).emitOutcomes(&t, emit, id, name) // with(nil): no labels for tags
-	if planned > 0 {                                       // 0 means unknown: the number depends on the target's responses
+	// 0 means unknown: the number depends on the target's responses.
+	if planned > 0 {
 		emit(jobPlanned.gauge(float64(planned), id, name))
 	}
 	if j.Status.Requests != nil {

@@ -72,7 +72,9 @@ func jobOf(gate *client.Client, status protocol.JobStatus) *Job {
 	if err != nil {
 		c = criteria.Criteria{}
 	}
-	return &Job{Unjudged: err, gate: gate, criteria: c, timeSeries: series.New(c.Recording), polls: polls{status: status}}
+	return &Job{
+		Unjudged: err, gate: gate, criteria: c, timeSeries: series.New(c.Recording), polls: polls{status: status},
+	}
 }
 
 // Close stops following the job.

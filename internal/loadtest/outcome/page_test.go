@@ -18,7 +18,10 @@ import (
 func TestResultsPageNamesEveryField(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/results.md")
 	require.NoError(t, err)
-	e := Ending{Result: resultWithLostWorker(protocol.JobPartial), Status: statusWithSkip(), Thresholds: []results.Threshold{{}}}
+	e := Ending{
+		Result: resultWithLostWorker(protocol.JobPartial), Status: statusWithSkip(),
+		Thresholds: []results.Threshold{{}},
+	}
 	e.Result.Lost[0].Next = "w3"
 	e.Started, e.Windtunnel = time.Unix(1, 0), "v1"
 	e.Plan = Plan(protocol.JobSpec{Workflows: []protocol.WorkflowSpec{{

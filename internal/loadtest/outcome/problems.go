@@ -74,8 +74,8 @@ func lossText(d *results.Document, l *results.Lost) string {
 	case l.Uncounted:
 		uncounted = "it may have sent more requests than are counted, without a limit: users have no rate"
 	}
-	return fmt.Sprintf("worker %s was lost at %s%s; %s; %s", worker, l.Time(time.TimeOnly), reasonSuffix(l.Why), uncounted,
-		next)
+	return fmt.Sprintf("worker %s was lost at %s%s; %s; %s", worker, l.Time(time.TimeOnly), reasonSuffix(l.Why),
+		uncounted, next)
 }
 
 // internalsLines writes details that explain the figures to readers who know how windtunnel counts.

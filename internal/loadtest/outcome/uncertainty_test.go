@@ -18,7 +18,7 @@ import (
 )
 
 // withStall returns a job of ten seconds in which the load generator stalls: the requests of the sixth second are sent
-// a second late. Every n-th request fails, and each takes the time took. The helper divided builds the job, with the
+// a second late. Every n-th request fails, and each takes the time took. jobWithWarmUp builds the job, with the
 // workflows wf (100 requests a second) and pay (one a second), and a warm-up of two seconds.
 func withStall(n int, took time.Duration) *Ending {
 	count := 0

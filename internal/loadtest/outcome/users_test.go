@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 )
 
-// withUsers returns the job of the helper divided, with virtual users: the workflow wf has 1,000 user-seconds, and the
+// withUsers returns the job of jobWithWarmUp, with virtual users: the workflow wf has 1,000 user-seconds, and the
 // workflow pay has 10. The arguments wf and pay say how much of that time was lost or stalled, in milliseconds.
 func withUsers(wf, pay stats.Line, change func(string, *load.Sample)) *Ending {
 	e := jobWithWarmUp(change)

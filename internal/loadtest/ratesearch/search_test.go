@@ -74,9 +74,13 @@ func TestTheHighestRateOfAQueueIsFound(t *testing.T) {
 		{"4 servers, 20 ms, and a high limit", queue{servers: 4, service: 20 * ms, limit: time.Second}, 1, 0.95},
 		{"10 servers, 50 ms", queue{servers: 10, service: 50 * ms, limit: 200 * ms}, 1, 1},
 		{"1 server, 2 ms", queue{servers: 1, service: 2 * ms, limit: 50 * ms}, 1, 1},
-		{"M/M/16", queue{servers: 16, service: 10 * ms, limit: 200 * ms, randomArrivals: true, randomService: true}, 0.95, 0.95},
+		{"M/M/16", queue{
+			servers: 16, service: 10 * ms, limit: 200 * ms, randomArrivals: true, randomService: true,
+		}, 0.95, 0.95},
 		{"M/D/16", queue{servers: 16, service: 10 * ms, limit: 200 * ms, randomArrivals: true}, 0.95, 0.95},
-		{"M/M/4", queue{servers: 4, service: 20 * ms, limit: 200 * ms, randomArrivals: true, randomService: true}, 0.3, 0.8},
+		{"M/M/4", queue{
+			servers: 4, service: 20 * ms, limit: 200 * ms, randomArrivals: true, randomService: true,
+		}, 0.3, 0.8},
 	} {
 		truth, near, inside := c.queue.highest(), 0, 0
 		for seed := range seeds {

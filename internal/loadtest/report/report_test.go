@@ -232,7 +232,8 @@ func TestACancelledRunHasOneBannerAndNoVerdict(t *testing.T) {
 
 // The client has lost its gate, so the last state that it knows is RUNNING.
 func TestTheReportOfARunWithoutAResultIsNotLive(t *testing.T) {
-	require.Contains(t, renderPage(t, &results.Document{State: "RUNNING", ExitCode: exitcode.Incomplete}), ">no verdict<")
+	require.Contains(t, renderPage(t, &results.Document{State: "RUNNING", ExitCode: exitcode.Incomplete}),
+		">no verdict<")
 }
 
 func TestQueueTimeIsShownSeparatelyFromRunTime(t *testing.T) {

@@ -95,7 +95,7 @@ func TestTooLittleDataGivesNoInterval(t *testing.T) {
 	}
 	_, _, ok = interval(batches(points), 0.99)
 	require.False(t, ok, "the 99 % quantile of 60 requests is the slowest one")
-	// Timed selects the durations to measure: the response times of a workflow or a step, or the iterations.
+	// TimeSelector selects the durations to measure: the response times of a workflow or a step, or the iterations.
 	_, _, ok = New(Config{}).Intervals(TimeSelector{}, 0, nil)(0.5)
 	require.False(t, ok)
 }
@@ -110,7 +110,9 @@ func TestTheCostOfAnIntervalDoesNotGrowWithOtherWorkflows(t *testing.T) {
 		for k := range int64(32) {
 			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 5, parts...)})
 		}
-		return testing.AllocsPerRun(1, func() { _, high, _ = r.Intervals(TimeSelector{Workflow: "w0"}, 0, nil)(0.5) }), high
+		return testing.AllocsPerRun(1, func() {
+			_, high, _ = r.Intervals(TimeSelector{Workflow: "w0"}, 0, nil)(0.5)
+		}), high
 	}
 	alone, want := measure(1)
 	among, got := measure(64)

@@ -47,7 +47,8 @@ func (r *Recorder) change(all []protocol.WorkflowChange) {
 	}
 	r.changes = len(all)
 	if r.table != nil {
-		r.changedFrom = r.table.first // Recompute all points: a change may be reported after the windows that it affects.
+		// Recompute all points: a change may be reported after the windows that it affects.
+		r.changedFrom = r.table.first
 	}
 }
 

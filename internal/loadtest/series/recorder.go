@@ -58,7 +58,7 @@ type Recorder struct {
 	hasAllEnds bool     // last is known for each workflow, even if some windows were reduced to their counts; see gap
 
 	warmUpRules []measured.Applied // from the result: how much of each workflow is warm-up
-	rulesWarmUp time.Duration      // the job's warm-up, from which the gate has derived rules
+	rulesWarmUp time.Duration      // the job's warm-up, from which the gate has derived warmUpRules
 
 	recent       []stats.Window // the newest revision of each window that is not in the table yet, ascending
 	parts        int            // total number of parts in recent
@@ -173,7 +173,8 @@ func (r *Recorder) recordWindow(w stats.Window) {
 			r.lastSend[name] = max(r.lastSend[name], w.K)
 		}
 		if !r.hasIterations[name] && w.Parts[i].Tally.HasIterations() {
-			r.hasIterations[name], r.changedFrom = true, r.table.first // what was due in each point is not known any more
+			// What was due in each point is not known any more.
+			r.hasIterations[name], r.changedFrom = true, r.table.first
 		}
 	}
 	r.table.growTo(w.K)

@@ -56,7 +56,9 @@ func TestWindowsAddUpToThePointsOfTheTimeSeries(t *testing.T) {
 	for k := range int64(8) {
 		feed.Windows([]stats.Window{windowOf(k, 1, 10, twoParts...)})
 	}
-	feed.Windows([]stats.Window{windowOf(8, 1, 0, twoParts[0]), windowOf(6, 2, 12, twoParts...), windowOf(6, 1, 1, twoParts...)})
+	feed.Windows([]stats.Window{
+		windowOf(8, 1, 0, twoParts[0]), windowOf(6, 2, 12, twoParts...), windowOf(6, 1, 1, twoParts...),
+	})
 	s := r.Series()
 	require.Equal(t, time.Unix(0, firstWindow*int64(size)).UTC(), s.Start)
 	require.Equal(t, 1000.0, s.StepMS)

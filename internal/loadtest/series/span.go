@@ -56,7 +56,8 @@ func (r *Recorder) Span(workflows []string, warmUp time.Duration) Span {
 	// lacks Config.After, workflows with steps cannot be distinguished from functions.
 	hasTail := func(name string) bool {
 		isFunction := r.config.Steps[name] == nil
-		return r.hasIterations[name] && (r.config.Plans[name].Closed || isFunction && (warmUp > 0 || r.config.After == nil))
+		return r.hasIterations[name] &&
+			(r.config.Plans[name].Closed || isFunction && (warmUp > 0 || r.config.After == nil))
 	}
 	s := r.span(workflows, warmUp, hasTail)
 	s.ByWindows = len(workflows) == 0

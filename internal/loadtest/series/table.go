@@ -133,7 +133,7 @@ func (t *table) double() {
 	}
 }
 
-// at returns the cell of window k at a place. reach must have made room for k.
+// at returns the cell of window k at a place. growTo must have made room for k.
 func (t *table) at(where place, k int64) *cell {
 	i := t.step(k)
 	line := t.lines[where]

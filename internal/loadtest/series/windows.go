@@ -70,7 +70,8 @@ func (r *Recorder) stoppedAt(workflow string) (elapsed time.Duration, known bool
 		return 0, false
 	}
 	// Requests that wait for a connection are cancelled, too. Then more requests were due than were sent.
-	if last := r.windowStart(r.lastSend[workflow]) - r.windowStart(r.started[workflow]) - r.delays[workflow]; elapsed <= last {
+	last := r.windowStart(r.lastSend[workflow]) - r.windowStart(r.started[workflow]) - r.delays[workflow]
+	if elapsed <= last {
 		elapsed = last + r.config.Window/2
 	}
 	return elapsed, true

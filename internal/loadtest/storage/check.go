@@ -130,8 +130,9 @@ func parseMeta(text []byte) (m meta, ok bool) {
 	sum := fnv.New64a()
 	_, _ = sum.Write(text[:metaSize-8])
 	m = meta{
-		pageSize: int(byteOrder.Uint32(text[8:])), root: byteOrder.Uint64(text[16:]), freelist: byteOrder.Uint64(text[32:]),
-		pages: byteOrder.Uint64(text[40:]), sequence: byteOrder.Uint64(text[48:]),
+		pageSize: int(byteOrder.Uint32(text[8:])), root: byteOrder.Uint64(text[16:]),
+		freelist: byteOrder.Uint64(text[32:]),
+		pages:    byteOrder.Uint64(text[40:]), sequence: byteOrder.Uint64(text[48:]),
 	}
 	ok = byteOrder.Uint32(text) == metaMagic && byteOrder.Uint32(text[4:]) == metaVersion &&
 		byteOrder.Uint64(text[56:]) == sum.Sum64() && m.pageSize >= headerSize+metaSize && m.pageSize <= maxPageSize

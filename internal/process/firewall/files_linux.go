@@ -13,7 +13,7 @@ import (
 )
 
 // scopeFor returns which system calls to suspend for a command with the environment env. The entry Confined marks a
-// command that package confine launches in a sandbox. If env has that entry and a TMPDIR, supervise replaces the entry
+// command that package confine launches in a sandbox. If env has that entry and a TMPDIR, scopeFor replaces the entry
 // by supervised, which tells the launcher to leave the checks of paths to the Firewall.
 func (f *Firewall) scopeFor(env []string) (s scope) {
 	if !f.Outside { // Outside lets the command reach any server.

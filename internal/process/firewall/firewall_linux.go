@@ -26,8 +26,8 @@ type Firewall struct {
 	isConfined bool   // The command was prepared by package confine.
 
 	mu       sync.Mutex // guards the fields below
-	started  birth      // separates the command's processes from earlier ones; set by Start and Disown
-	keeper   int        // the process that Disown has exempted, or 0
+	started  birth      // separates the command's processes from earlier ones; set by Start and DisownLeftovers
+	keeper   int        // the process that DisownLeftovers has exempted, or 0
 	monitor  *writes.Monitor
 	inodes   set // The command has used the sockets with these inodes.
 	standIns set // The sockets with these inodes are bound to standInAddress.

@@ -102,7 +102,7 @@ func (c call) isInChild() bool {
 
 // isFromEarlierCommand reports whether the caller descends from an earlier command. Commands reuse seccomp filters, so
 // the calls of such a process reach the firewall of the current command. f.natives caches the threads that are not left
-// over, and the descendants of the process f.keeper never are; see Disown.
+// over, and the descendants of the process f.keeper never are; see DisownLeftovers.
 func (f *Firewall) isFromEarlierCommand(c call) bool {
 	thread := strconv.Itoa(int(c.pid))
 	if f.natives[thread] {

@@ -15,7 +15,7 @@ const openTree, moveMount, openTreeAttr = 428, 429, 467
 
 // mountSources has the system calls that can make a file appear at a second path, and the positions (from 1) of the
 // arguments that name the file: its folder descriptor, its path and its flags. Each call is treated as one that changes
-// the file's metadata (alters).
+// the file's metadata (altersMetadata).
 var mountSources = map[uint32]operand{
 	syscall.SYS_MOUNT: {use: altersMetadata, path: 1},
 	openTree:          {altersMetadata, 1, 2, 3},

@@ -135,13 +135,14 @@ func ExactPattern(names ...string) string {
 	return "^(" + strings.Join(quoted, "|") + ")$"
 }
 
-// NameOf converts a name whose subtest pattern was made by Exactly to the name that go test prints: "TestX/a.b" for
-// `TestX/^a\.b$`. Other patterns stay as they are.
+// NameOf converts a name whose subtest pattern was made by ExactPattern to the name that go test prints: "TestX/a.b"
+// for `TestX/^a\.b$`. Other patterns stay as they are.
 func NameOf(test string) string {
 	levels := strings.Split(test, "/")
 	unquote := strings.NewReplacer(`\\`, `\`, `\`, "")
 	for i, level := range levels {
-		if name := unquote.Replace(strings.TrimSuffix(strings.TrimPrefix(level, "^"), "$")); ExactPattern(name) == level {
+		name := unquote.Replace(strings.TrimSuffix(strings.TrimPrefix(level, "^"), "$"))
+		if ExactPattern(name) == level {
 			levels[i] = name
 		}
 	}

@@ -284,7 +284,8 @@ func (r Run) Start(ctx context.Context) (Result, error) {
 	if err := r.checkSockets(); err != nil {
 		return Result{}, err
 	}
-	if result, err := r.runOnServer(ctx); err == nil || r.Sharing.ReportsStop && !errors.Is(err, runserver.ErrNoServer) {
+	if result, err := r.runOnServer(ctx); err == nil ||
+		r.Sharing.ReportsStop && !errors.Is(err, runserver.ErrNoServer) {
 		return result, err
 	}
 	memory, release, err := newMemory()

@@ -78,8 +78,9 @@ func (r Run) obstacle() string {
 	return r.Sharing.Obstacle
 }
 
-// runOnServer executes the run on a run server. After an error, the caller must use a new process instead. serve
-// refuses a run that records the details for a report (Run.Describe), so that no report depends on a run server.
+// runOnServer executes the run on a run server. After an error, the caller must use a new process instead.
+// runOnServer refuses a run that records the details for a report (Run.Describe), so that no report depends on a run
+// server.
 func (r Run) runOnServer(ctx context.Context) (result Result, _ error) {
 	if r.Sharing.Pool == nil || r.Sharing.NewProcess || r.obstacle() != "" ||
 		r.Describe || r.Operations || r.Prepare != nil || r.Started != nil || r.View.Temporary != "" {

@@ -150,8 +150,8 @@ func TestAnUnrepeatableRandomFailureIsReportedAsInconclusive(t *testing.T) {
 	}
 	c.ask(control.BeginOrder, control.Judgement{}) // The tap refuses this request.
 	c.finish(run.Result{}, nil, false)
-	// final returns the group's account; its argument says whether the group has a finding. Doubts describes the runs
-	// that may have been failures.
+	// finalAccount returns the group's account; its argument says whether the group has a finding. Doubts describes the
+	// runs that may have been failures.
 	require.Equal(t, "1 run failed and could not be repeated", g.runs.finalAccount(false).Doubts())
 	require.Equal(t, account.Account{Started: 1, Failed: 1}, g.runs.finalAccount(true))
 }

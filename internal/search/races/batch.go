@@ -73,7 +73,7 @@ func (g *groupSearch) isolate(position int) {
 // whyIncomplete returns why the report must not say that all orders of the group were run. It is empty only if no order
 // is left, and every run has a known outcome. A failing random run is reported separately, as search.Orders.Suspected.
 func (g *groupSearch) whyIncomplete() orders.Bound {
-	// Doubts describes the runs that may be failures. Bound says why some orders may not have been run.
+	// Doubts describes the runs that may be failures. WhyIncomplete says why some orders may not have been run.
 	if a := g.runs.finalAccount(g.suspected || len(g.confirmed) > 0); a.Doubts() != "" {
 		return cmp.Or(g.WhyIncomplete(), orders.NotRepeatable)
 	}

@@ -19,7 +19,7 @@ func searchOf(name string, needs ...string) *groupSearch {
 	return newGroupSearch(g, run.Test{}, journey.Settings{Orders: 1})
 }
 
-// Groups of a batch run one after another in one cluster; sharers returns those groups. isolate takes a group's
+// Groups of a batch run one after another in one cluster; clusterMembers returns those groups. isolate takes a group's
 // position in that cluster: a later group then runs first, and the first group runs alone.
 func TestAGroupAffectedByClusterReuseGetsMoreIsolationEachTime(t *testing.T) {
 	ac, bb, ab, aa := searchOf("a,c", "b"), searchOf("b,b"), searchOf("a,b"), searchOf("a,a")

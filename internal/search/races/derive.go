@@ -52,7 +52,9 @@ func (s *suite) withDerived(
 
 // plan adds the groups of a journey to all, the list of planned groups, and returns the number of steps that write. It
 // probes the service to learn which groups can be sent, and how.
-func (s *suite) plan(ctx context.Context, b *search.Build, j journey.Journey, effects []journey.Effect, all *groupList) int {
+func (s *suite) plan(
+	ctx context.Context, b *search.Build, j journey.Journey, effects []journey.Effect, all *groupList,
+) int {
 	selected := selectorOf(b.Config().Pattern, b.Config().Without)
 	probe := func(candidates []journey.Group) []journey.Probe { return s.probe(ctx, b, candidates) }
 	plan := j.Plan(effects, s.spec.Settings, selected)

@@ -33,7 +33,7 @@ type enumerator struct {
 	*suite
 	search.Enumeration
 	maxRuns      int           // the most orders that a group gets in this round
-	timePerGroup time.Duration // the time that each group gets in this round; the round may take half of the remaining time
+	timePerGroup time.Duration // each group's time in this round; the round may take half of the remaining time
 }
 
 // Enumerate implements search.Suite.
@@ -65,7 +65,7 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 func (e *enumerator) noteSessionLocks() {
 	for _, g := range e.searches {
 		hasMet := func(twin *groupSearch) bool { return twin.group.IsTwinOf(g.group) && twin.Distinct() > 0 }
-		// Bound is what limits the enumeration. Sequential says that only one request at a time reaches the databases.
+		// Sequential says that only one request at a time reaches the databases.
 		g.locksSession = g.WhyIncomplete() == orders.Sequential && slices.ContainsFunc(e.searches, hasMet)
 		if g.locksSession {
 			e.Report(search.Enumerated{Test: g.test, Orders: e.ordersOf(g)})
@@ -137,7 +137,7 @@ func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 
 // hasValidResults reports whether the results of a group are valid. A database column that looks random in a reused
 // cluster may only be a counter, so it must also be random in new clusters. If the group had clusters of its own,
-// trusts notes which columns were random there.
+// it notes which columns were random there.
 func (e *enumerator) hasValidResults(g *groupSearch) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -42,8 +42,8 @@ func generateJourney(t *testing.T, random *rand.Rand, writers int, hasLogin bool
 	return all[0], effects
 }
 
-// Each planned group must be counted exactly once in the coverage, whether it was sent or not. A roll lists the planned
-// groups.
+// Each planned group must be counted exactly once in the coverage, whether it was sent or not. A groupList has the
+// planned groups.
 func TestPlannedGroupsAreSearchedUnderExploredOrNotSearched(t *testing.T) {
 	var unsent, summed int // entries for unsent groups, and how many of these entries sum up several groups
 	for seed := range need.Of(24, 120) {

@@ -22,8 +22,8 @@ import (
 // maxScreened bounds a group's random runs in one cluster, because all runs of a cluster have one strategy of delays.
 const maxScreened = 20
 
-// needsScreening reports whether all orders of a group were run (its claim is empty), the group may share a cluster,
-// and it has random runs left.
+// needsScreening reports whether all orders of a group were run (whyIncomplete is empty), the group may share a
+// cluster, and it has random runs left.
 func (e *enumerator) needsScreening(g *groupSearch) bool {
 	return g.whyIncomplete() == "" && g.isolation != alone && g.runsLeft(e.Seeds) > 0
 }

@@ -34,7 +34,7 @@ type suite struct {
 	spec           journey.Spec
 	specFiles      map[bool]string // where the driver reads spec, by Settings.MailTLS
 	with           run.With        // the servers that the service finds on localhost
-	showsBodies    bool            // whether even reports that are meant to be published show request and response bodies
+	showsBodies    bool            // whether even reports meant for publication show request and response bodies
 	files          []nodes.File    // the files with which the node of a Go service starts
 	groups         []journey.Group
 	unsent         []search.Searchable    // planned groups that are not sent; see search.Traits
@@ -63,7 +63,7 @@ type suite struct {
 	varyingColumns []string                   // the columns in which serial runs of new clusters have differed
 	missing        missingHosts               // hosts without a stand-in that the service has tried to reach
 	failedFiles    []fs.PathError             // what the programs could not open while the latest journey was sent once
-	recorded       account.Account            // what any cluster has left unchecked; search.Engine sees only random runs
+	recorded       account.Account            // what any cluster left unchecked; search.Engine sees only random runs
 }
 
 // New returns the suite for the arguments of windtunnel races.

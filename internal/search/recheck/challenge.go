@@ -36,7 +36,7 @@ type longDelayResult struct {
 	hangsAgain bool
 }
 
-// maxKeys bounds challenged.keys.
+// maxKeys bounds longDelayResult.keys.
 const maxKeys = 5
 
 // count adds a run that does not break the fix by itself.

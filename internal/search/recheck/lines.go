@@ -91,7 +91,8 @@ func (t *tracker) locate(module string) (watched []probe.Line) {
 	}
 	switch checks := t.foundChecks(); {
 	case len(t.removed) > 0, evidence.HasChecks(module, checks, t.hashes):
-	case t.hasReplacement(): // The replacement goes first, because tracker.currentKey lets later elements take precedence.
+	case t.hasReplacement():
+		// The replacement goes first, because tracker.currentKey lets later elements take precedence.
 		t.found = slices.Insert(t.found, 0, move{t.replacement, t.replacement})
 	default:
 		t.changed = checks

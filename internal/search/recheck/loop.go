@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// loopLimit is the time limit for one test process of a loop; see looped.
+// loopLimit is the time limit for one test process of a loop; see loopedTest.
 const loopLimit = 2 * time.Minute
 
 // loopedTest is an ordinary test whose failure was seen only in a loop of plain go test, outside the simulator. Each

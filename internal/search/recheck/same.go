@@ -22,7 +22,7 @@ var (
 // count against a fix. To be reported as the same failure, or to be accepted, a failure must have the same
 // verdict.Identity.
 func resembles(p gotest.Package, recorded, f explore.Failure) bool {
-	// Unplaced returns an identity without source positions. Its Waits names the functions in which goroutines wait,
+	// WithoutLine returns an identity without source positions. Its Waits names the functions in which goroutines wait,
 	// Phrases has the words of the whole message, and Form has the first words without values.
 	a, b := verdict.WithoutLine(p, &recorded), verdict.WithoutLine(p, &f)
 	a.Waits, a.Phrases = b.Waits, b.Phrases

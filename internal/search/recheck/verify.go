@@ -108,7 +108,7 @@ func (v *Verification) Run(ctx context.Context, scratch string) (Result, error) 
 	}
 	e := observed{Standard: v.Standard, before: v.Before, replay: s.withMissingSubtest(ctx, s.replayFile(ctx))}
 	e.replay.Caveats = e.replay.Caveats.Plus(s.removedChecks())
-	plain, isLoop := s.subject.(*loopedTest) // looped: the failure was seen only in a loop of plain go test
+	plain, isLoop := s.subject.(*loopedTest) // the failure was seen only in a loop of plain go test
 	e.isLoop = isLoop
 	if e.replay.Found == nil && e.replay.Problem == nil && len(s.removed) == 0 {
 		if isLoop && !v.isMeasured {

@@ -103,7 +103,7 @@ func (m *Merged) night() triage.Night {
 	if slices.ContainsFunc(calls, func(c Call) bool { return c.Started.IsZero() }) {
 		n.CPUSeconds = 0
 	}
-	// A goal is something that some run should reach, such as a coverage state. rank turns a bool into 0 or 1.
+	// A goal is something that some run should reach, such as a coverage state.
 	before := m.Earlier.goals()
 	for g, reached := range m.Tally.goals() {
 		n.Goals.Total++

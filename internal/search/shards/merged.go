@@ -142,7 +142,8 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 	for _, old := range previous.Findings {
 		switch {
 		case seen[old.ID] != nil:
-		case !old.Status.isGoneOrStale() && slices.ContainsFunc(failures, func(f candidate) bool { return f.renames(old) }):
+		case !old.Status.isGoneOrStale() &&
+			slices.ContainsFunc(failures, func(f candidate) bool { return f.renames(old) }):
 			// The replay of old's file now fails under another key. After an upgrade, old thus has the same key as
 			// another finding. Both stay known until their own files pass.
 			old.Status, old.Seen, old.Runs = Known, nil, 0

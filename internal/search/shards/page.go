@@ -106,7 +106,7 @@ func pageTest(name string, c Counts) triage.Test {
 	test := triage.Test{Name: name, Runs: c.Runs, Orders: c.Orders, NotSearched: c.NotSearched}
 	for _, times := range c.States {
 		test.States.Total++
-		test.States.Count += oneIf(times > 0) // rank converts a bool to 0 or 1
+		test.States.Count += oneIf(times > 0)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(c.Faults)) {
 		effective := triage.Fraction{Count: int(c.Faults[kind].Effective), Total: int(c.Faults[kind].Injected)}

@@ -15,7 +15,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The functions below are scenario bodies for the doctor to diagnose. Each, except harmless, has one source of
+// The functions below are scenario bodies for the doctor to diagnose. Each, except deterministic, has one source of
 // nondeterminism, on the line that is marked as planted.
 
 // alone runs one task on one node.

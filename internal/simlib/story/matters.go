@@ -180,7 +180,8 @@ func (s Story) writeClosestPass(b *strings.Builder) {
 	if c == nil {
 		return
 	}
-	at := slices.IndexFunc(s.remainingChoices(), func(described trace.Choice) bool { return described.Key == c.Without })
+	at := slices.IndexFunc(s.remainingChoices(),
+		func(described trace.Choice) bool { return described.Key == c.Without })
 	if at < 0 {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// reduced returns the story (the report of a failing run) of the function backpressure, as it is after shrinking. A
+// reduced returns the story (the report of a failing run) of backpressureStory, as it is after shrinking. A
 // choice "matters" if shrinking has kept it.
 func reduced() story.Story {
 	s := backpressureStory()

@@ -152,7 +152,8 @@ func (g *Jobs) limit(spec *protocol.JobSpec) {
 // spoil makes some jobs invalid, or gives them needs that the cluster cannot meet.
 func (g *Jobs) spoil(spec *protocol.JobSpec) {
 	w := &spec.Workflows[0]
-	switch drawIf(g, mistakes, "has", "", "", "", "", "", "a change", "a cycle", "too many cores", "another datacenter") {
+	switch drawIf(g, mistakes, "has",
+		"", "", "", "", "", "a change", "a cycle", "too many cores", "another datacenter") {
 	case "a change":
 		w.Plan.Changes = []load.Change{{At: time.Millisecond, Rate: load.PerSecond(1)}, {Action: load.Pause}}
 	case "a cycle":

@@ -29,7 +29,7 @@ type JobFile struct {
 	// TwinWaits is the length of a stage without load with which "twin" begins. It needs a ConstantRate.
 	TwinWaits time.Duration
 
-	// Widen draws the fields below.
+	// DrawOtherKeys draws the fields below.
 	Model    Model
 	Pause    time.Duration      // of each user, between two iterations
 	Spread   load.Spread        // of Pause

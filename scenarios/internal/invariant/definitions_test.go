@@ -69,9 +69,9 @@ func notes(node string, events ...core.Event) func(*plot) {
 }
 
 // violations has a way to break each invariant, by its name. Three helpers make facts about aStream: entry(n, window,
-// before, more) says that the gate has counted entry n, which adds more requests to those before it; taken(window,
-// revision, n) that it has taken a window with n requests for a push; and over(n) that the load has ended with n
-// requests. accepted, planned and completed are facts about job j1.
+// before, more) says that the gate has counted entry n, which adds more requests to those before it;
+// windowTaken(window, revision, n) that it has taken a window with n requests for a push; and over(n) that the load has
+// ended with n requests. accepted, planned and completed are facts about job j1.
 var violations = map[string]func(*plot){
 	Conservation:      decides(entry(1, 7, 0, 11)),
 	Once:              decides(fact.Opened{Stream: aStream}, entry(1, 7, 0, 4), entry(1, 7, 0, 4)),

@@ -106,7 +106,8 @@ func (c *liveness) Observe(o check.Observation) error {
 	case fact.Planned:
 		*c.jobs.get(f.Job) = running{
 			job: f.Job, since: o.At, gate: life{o.Node, o.Incarnation}, delayed: c.delayed(o.Node),
-			bound: withClockDrift(f.Deadline + c.silence + f.ResultWait + 10*time.Second), wait: withClockDrift(f.QueueWait),
+			bound: withClockDrift(f.Deadline + c.silence + f.ResultWait + 10*time.Second),
+			wait:  withClockDrift(f.QueueWait),
 			// With so short a deadline, no progress report may arrive in time, so none is required.
 			progress: f.Deadline < f.Window+c.audit.Gate.Heartbeat,
 		}

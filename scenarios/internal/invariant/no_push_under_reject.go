@@ -18,7 +18,7 @@ import (
 // which the gate was paused or its tasks were delayed. Windows that close while no level holds them are pushed within
 // the same bound, whatever happens to other jobs' pushes.
 //
-// Durations and levels are checked only in a World, where measured is true. Elsewhere, another thread may change the
+// Durations and levels are checked only in a World, where canMeasure is true. Elsewhere, another thread may change the
 // level between a decision and the fact that records it.
 type noPushUnderReject struct {
 	timing

@@ -16,8 +16,8 @@ import (
 )
 
 // rightsOf returns what a client may do now. The scenario gives the same policy to the gate and to the model. A client
-// belongs to a team (Rights.Group). A call is marked as moved if its client has changed teams since the call began; the
-// rights that applied are then uncertain, so this file does not judge it.
+// belongs to a team (Rights.Group). A call has changedTeam set if its client has changed teams since the call began;
+// the rights that applied are then uncertain, so this file does not judge it.
 func (m *Model) rightsOf(client string) gate.Rights {
 	switch {
 	case !m.shape.Certificates:
@@ -47,7 +47,7 @@ func (j *job) checkAccess() (err error) {
 	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
 		if may := j.model.mayUse(c, j, needed); !c.changedTeam && !j.submitted.changedTeam &&
 			(succeeded && !may || refused && may) {
-			// endedIn is the simulator's step in which the call ended. blame attributes the error to that step, and
+			// endEvent is the simulator's step in which the call ended. blame attributes the error to that step, and
 			// earliest keeps the error with the earlier step.
 			err = earliest(err, c.endEvent.blame(fmt.Errorf(
 				"it belongs to %s of %q, and the %s by %s of %q at +%v has the error %s",
@@ -81,13 +81,13 @@ func (m *Model) checkSubmissions() (first error) {
 		}
 		if err := s.endEvent.blame(m.checkSubmission(s)); err != nil {
 			where := fmt.Sprintf("the submission of %q by %s at +%v", s.key, s.by.name, s.began)
-			first = earliest(first, wrap(where, err)) // in prefixes the error with where.
+			first = earliest(first, wrap(where, err))
 		}
 	}
 	return first
 }
 
-// checkSubmission judges the response to one submission. reaction is the longest time that a cluster without faults
+// checkSubmission judges the response to one submission. maxLag is the longest time that a cluster without faults
 // takes to respond. faults.netElapsed and faults.before measure time without the delays of nodes.
 func (m *Model) checkSubmission(s *submission) error {
 	var earlier []*submission // other submissions with the same key
@@ -112,8 +112,8 @@ func (m *Model) checkSubmission(s *submission) error {
 		}
 	case s.err == nil:
 		return m.checkBudget(&s.call, &s.rights, m.byID[s.response.Job], highestRate(&s.spec, nil), 1)
-	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, core.ErrIndefinite) && s.began > m.faults.lastManagerJoin &&
-		m.faults.netElapsed(s.began, s.ended) > maxLag:
+	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, core.ErrIndefinite) &&
+		s.began > m.faults.lastManagerJoin && m.faults.netElapsed(s.began, s.ended) > maxLag:
 		return fmt.Errorf("nothing has failed, and it gets no response: %w", s.err)
 	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gate.DefaultConfig().Jobs &&
 		(!m.shape.Certificates || m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs):

@@ -38,7 +38,9 @@ var errOpen = errors.New("no response yet")
 
 // recordCall makes a call by running f, and stores its details in made and its response in response. record adds the
 // call to the model, and is called under the lock.
-func recordCall[T any](m *Model, c *client.Client, made *call, response *T, record func(), f func() (T, error)) (T, error) {
+func recordCall[T any](
+	m *Model, c *client.Client, made *call, response *T, record func(), f func() (T, error),
+) (T, error) {
 	m.locked(func() {
 		by := cmp.Or(m.clients[c], &user{})
 		*made = call{by: by, rights: m.rightsOf(by.name), began: m.faults.now(), ended: never, err: errOpen}
@@ -198,7 +200,8 @@ func into[T any](m *Model, f *follower, list *[]*clientReceipt[T]) func(T) {
 func (j *job) statuses(yield func(clientReceipt[*protocol.JobStatus]) bool) {
 	for _, f := range j.followers {
 		for i := range f.statuses {
-			if !yield(clientReceipt[*protocol.JobStatus]{&f.statuses[i].value, f.statuses[i].at, f.statuses[i].arrivedIn}) {
+			s := &f.statuses[i]
+			if !yield(clientReceipt[*protocol.JobStatus]{&s.value, s.at, s.arrivedIn}) {
 				return
 			}
 		}
@@ -225,7 +228,8 @@ func (j *job) finalStatus() clientReceipt[*protocol.JobStatus] {
 func (j *job) results() (all []clientReceipt[*protocol.JobResult]) {
 	for _, f := range j.followers {
 		for i := range f.results {
-			all = append(all, clientReceipt[*protocol.JobResult]{&f.results[i].value, f.results[i].at, f.results[i].arrivedIn})
+			r := &f.results[i]
+			all = append(all, clientReceipt[*protocol.JobResult]{&r.value, r.at, r.arrivedIn})
 		}
 	}
 	return all

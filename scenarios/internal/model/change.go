@@ -30,7 +30,7 @@ func (j *job) confirmedChanges(before time.Duration) (all []protocol.WorkflowCha
 }
 
 // mayBeLate reports whether nodes were delayed so much that a worker may have learned of a change after it was due.
-// reaction is the longest time that an undelayed cluster needs to pass a change on.
+// maxLag is the longest time that an undelayed cluster needs to pass a change on.
 func (j *job) mayBeLate() bool {
 	return slices.ContainsFunc(j.changes, func(c *change) bool {
 		return j.faults.netElapsed(c.began, c.began+j.gate.Heartbeat) < maxLag
@@ -42,7 +42,8 @@ func (j *job) checkChanges() error {
 	for _, c := range j.changes {
 		if err := j.checkChange(c); err != nil {
 			// blame attributes the error to the event in which the call has ended.
-			return wrap(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began), c.endEvent.blame(err))
+			return wrap(fmt.Sprintf("the change %+v by %s at +%v", c.request, c.by.name, c.began),
+				c.endEvent.blame(err))
 		}
 	}
 	end := j.finalStatus().value

@@ -37,8 +37,8 @@ func (j *job) checkEnding() error {
 		end.value.Waited, end.value.Message), err)
 }
 
-// resultWait returns how long the gate waits for other datacenters after the first result, and stuck how long load may
-// make no progress before the gate gives it up.
+// resultWait returns how long the gate waits for other datacenters after the first result, and stuckTimeout how long
+// load may make no progress before the gate gives it up.
 func (j *job) resultWait() time.Duration   { return cmp.Or(j.spec.ResultWait, j.gate.ResultWait) }
 func (j *job) stuckTimeout() time.Duration { return cmp.Or(j.spec.Stuck, j.gate.Stuck) }
 
@@ -157,7 +157,7 @@ func (j *job) outcome(w *protocol.WorkflowSpec, end *protocol.JobStatus) protoco
 	failed := 0
 	for _, datacenter := range datacenters {
 		attempts := j.attemptsOf(w.Name, datacenter)
-		// reaction is the longest time that a cluster without faults takes to pass something on through all roles. An
+		// maxLag is the longest time that a cluster without faults takes to pass something on through all roles. An
 		// attempt is reliable if its engine sends everything that is due, unless it returns an error.
 		if !sure || j.resultWait() < w.Target.Timeout+2*maxLag ||
 			slices.ContainsFunc(attempts, func(a *attempt) bool { return !a.reliable }) {

@@ -259,7 +259,7 @@ func (f *faults) bootedIn(node string, from, until time.Duration) bool {
 	})
 }
 
-// maxWithDrift and shortest bound how long d may last on a monotonic clock that drifts.
+// maxWithDrift and minWithDrift bound how long d may last on a monotonic clock that drifts.
 func maxWithDrift(d time.Duration) time.Duration { return d + d/18 + time.Millisecond }
 func minWithDrift(d time.Duration) time.Duration { return d - d/18 - time.Millisecond }
 

@@ -68,7 +68,7 @@ func (m *Model) checkList(l *listing) error {
 }
 
 // checkListed compares the job's entry in a list with what the model knows of the job. listed.Place is the job's
-// position in the queue. reaction is the longest time that a cluster without faults takes to pass something through all
+// position in the queue. maxLag is the longest time that a cluster without faults takes to pass something through all
 // roles.
 func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
 	if !j.submitted.changedTeam && !j.model.mayUse(&l.call, j, gate.ShareLook) {
@@ -176,7 +176,9 @@ type keptListing struct {
 }
 
 // ListResults lists the result files that a gate has kept of ended jobs.
-func (m *Model) ListResults(ctx context.Context, c *client.Client, name string, limit uint32) (protocol.KeptList, error) {
+func (m *Model) ListResults(
+	ctx context.Context, c *client.Client, name string, limit uint32,
+) (protocol.KeptList, error) {
 	k := &keptListing{request: protocol.KeptRequest{Name: name, Limit: limit}}
 	return recordCall(m, c, &k.call, &k.list, func() { m.kept = append(m.kept, k) },
 		func() (protocol.KeptList, error) { return c.Kept(ctx, name, limit) })

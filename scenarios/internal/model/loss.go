@@ -16,7 +16,7 @@ import (
 
 // checkLosses checks what results say about attempts whose workers were lost.
 //
-// In this file, blame attributes an error to the trace event at which the report should point. The constant reaction is
+// In this file, blame attributes an error to the trace event at which the report should point. The constant maxLag is
 // the longest time that a cluster without faults takes to pass something on through all roles. A result's Books are its
 // totals, with one of their Lines for each shard. A Closed plan has a closed model: users instead of arrivals.
 func (j *job) checkLosses() error {
@@ -29,7 +29,8 @@ func (j *job) checkLosses() error {
 			err := cmp.Or(j.checkLoss(l), j.checkBound(l), j.checkSuccessor(r.value, l),
 				checkRange("its part of the job's unknown requests", l.AtMost, 0, r.value.Books.Sum.Unknown))
 			if err != nil {
-				return wrap(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream), r.arrivedIn.blame(err))
+				return wrap(fmt.Sprintf("result %d: lost attempt %v", r.value.Revision, l.Stream),
+					r.arrivedIn.blame(err))
 			}
 		}
 	}

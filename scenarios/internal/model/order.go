@@ -18,13 +18,14 @@ func (j *job) checkOrder() error {
 		if c := first.cancelledBefore(ended); c != nil {
 			ended = c.began
 		}
-		// waits says that the earlier job, first, was certainly in the queue when j began. registered is when all
-		// managers have registered, and maxEngineLag and reaction are tolerances for the load engine and for the
+		// waits says that the earlier job, first, was certainly in the queue when j began. registeredBy is when all
+		// managers have registered, and maxEngineLag and maxLag are tolerances for the load engine and for the
 		// cluster.
 		waits := first.submitted.ended < j.submitted.began && first.submitted.began > registeredBy &&
 			j.faults.netElapsed(first.submitted.ended, j.attempts[0].began) > maxEngineLag &&
 			// the gate has had time to queue the earlier job
-			min(began, ended) > j.attempts[0].began && j.faults.netElapsed(j.attempts[0].began, min(began, ended)) > maxLag
+			min(began, ended) > j.attempts[0].began &&
+			j.faults.netElapsed(j.attempts[0].began, min(began, ended)) > maxLag
 		precedes := first.spec.Priority >= j.spec.Priority && !first.submitted.changedTeam &&
 			first.submitted.rights.Group == j.submitted.rights.Group
 		if waits && precedes && competes(first, j) && !first.lacksRoom() && !first.mayWaitForTarget(j) {

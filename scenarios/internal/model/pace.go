@@ -15,7 +15,7 @@ import (
 )
 
 // checkPace requires that in a calm run, which has no faults, nothing takes longer than it must. The bounds in this
-// file allow for the constant reaction, the longest time in which a calm cluster passes something through all of its
+// file allow for the constant maxLag, the longest time in which a calm cluster passes something through all of its
 // nodes.
 func (j *job) checkPace() error {
 	end := j.finalStatus().value
@@ -115,7 +115,8 @@ func (j *job) checkExclusive() error {
 	for _, other := range j.model.knownJobs() {
 		otherEnded, _ := other.endBounds()
 		for _, a := range other.attempts {
-			if other != j && other.attempts[0].began <= first && first < min(a.last, otherEnded) && mustNotOverlap(j, other) {
+			if other != j && other.attempts[0].began <= first && first < min(a.last, otherEnded) &&
+				mustNotOverlap(j, other) {
 				return j.attempts[0].beginEvent.blame(
 					fmt.Errorf("it began at +%v, and job %s sent to its target until +%v", first, other.id, a.last))
 			}
@@ -159,7 +160,8 @@ func (j *job) checkWaited(end *protocol.JobStatus) error {
 	delays := latest - j.submitted.began - j.faults.netElapsed(j.submitted.began, latest)
 	slack := delays + 2*maxLag*time.Duration(len(j.spec.Workflows)) + latest - soonest
 	least := ran
-	mayGiveUp := min(j.resultWait(), j.stuckTimeout()) <= j.faults.now()-j.faults.netElapsed(0, j.faults.now())+4*maxLag ||
+	mayGiveUp := min(j.resultWait(), j.stuckTimeout()) <=
+		j.faults.now()-j.faults.netElapsed(0, j.faults.now())+4*maxLag ||
 		slices.ContainsFunc(j.attempts, hangs)
 	if end.State != protocol.JobCompleted && mayGiveUp { // The engines of a workflow may outlast its end.
 		least = min(ran, j.stuckTimeout(), j.resultWait())

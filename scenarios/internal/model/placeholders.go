@@ -27,7 +27,9 @@ type filler struct {
 
 // fillPlaceholders returns the target that workers must get, and the first placeholder that has no value. A target with
 // an Iteration (several steps) keeps its placeholders, and gets the list of their values instead.
-func fillPlaceholders(t load.Target, provided func(workflow, name string) (load.Value, bool)) (filled load.Target, missing string) {
+func fillPlaceholders(
+	t load.Target, provided func(workflow, name string) (load.Value, bool),
+) (filled load.Target, missing string) {
 	f := &filler{secrets: t.Secrets, provided: provided}
 	if t.Iteration == nil {
 		filled = f.request(t)

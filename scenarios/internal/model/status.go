@@ -20,9 +20,9 @@ func (j *job) checkStatuses() (first error) {
 	for _, s := range slices.AppendSeq(slices.Clone(j.reports), j.statuses) {
 		err := cmp.Or(j.checkStatus(s.value), j.checkClock(s.value, s.at), j.checkCounts(s.value, received))
 		if err != nil {
-			// The function in prefixes an error with its place, and s.in.blame attributes it to the event that brought
-			// s.
-			first = earliest(first, wrap(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.arrivedIn.blame(err)))
+			// wrap prefixes an error with its place, and s.arrivedIn.blame attributes it to the event that brought s.
+			first = earliest(first,
+				wrap(fmt.Sprintf("its status at +%v, %v", s.at, s.value.State), s.arrivedIn.blame(err)))
 		}
 	}
 	for _, f := range j.followers {
@@ -36,7 +36,8 @@ func (j *job) checkStatuses() (first error) {
 	for _, q := range j.queries {
 		if q.err == nil {
 			if err := q.endEvent.blame(j.checkQuery(q)); err != nil {
-				first = earliest(first, wrap(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err))
+				first = earliest(first,
+					wrap(fmt.Sprintf("the status that %s asked for at +%v", q.by.name, q.began), err))
 			}
 		}
 	}
@@ -186,7 +187,8 @@ func (j *job) checkQuery(q *query) error {
 	if !j.faults.losesNothing() || err != nil {
 		return err
 	}
-	if j.faults.isFaultFree() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil && len(j.attempts) == 0 {
+	if j.faults.isFaultFree() && s.State == protocol.JobQueued && j.cancelledBefore(q.ended) == nil &&
+		len(j.attempts) == 0 {
 		err = checkRange("its place", int(s.Place), 1, math.MaxInt)
 	}
 	if j.faults.isUndisturbed(&q.call) {
@@ -209,7 +211,7 @@ func (j *job) checkFresh(f *follower, s *protocol.JobStatus, until time.Duration
 func (j *job) checkCounted(s *protocol.JobStatus, at time.Duration) error {
 	ended := 0
 	for _, a := range j.attempts {
-		// reaction is the longest time that a healthy cluster takes to pass something on through all roles.
+		// maxLag is the longest time that a healthy cluster takes to pass something on through all roles.
 		lag := a.Target.Timeout + cmp.Or(j.spec.Windows, j.gate.Windows).Size + maxLag
 		ended += sort.Search(len(a.arrivals), func(i int) bool {
 			return a.arrivals[i].at >= at || j.faults.netElapsed(a.arrivals[i].at, at) <= lag

@@ -84,7 +84,7 @@ func (s *SetCommand) Run(c *commandIO) error {
 		lines, err := changeJob(ctx, core.Address(s.Gate), gateClient, change)
 		// The rate was validated above, so the gate refuses it only because the job has several workflows.
 		if errors.Is(err, rpc.Invalid) && s.Workflow == "" {
-			return remote.WithMessage(err.Error()+" with --workflow", err) // Sentence wraps err in a new text.
+			return remote.WithMessage(err.Error()+" with --workflow", err)
 		}
 		for _, line := range lines {
 			c.sayf("%s\n", line)

@@ -77,7 +77,8 @@ func (g *hungGate) run(t *testing.T) string {
 	require.NoError(t, err)
 	defer stop()
 	r := &RunCommand{Detach: true, Connect: time.Hour}
-	_, err = r.runAt(c, &gateConnection{gate: address, submitter: submitter}, protocol.JobSpec{Name: "n"}, threshold.Set{}, nil)
+	_, err = r.runAt(c, &gateConnection{gate: address, submitter: submitter}, protocol.JobSpec{Name: "n"},
+		threshold.Set{}, nil)
 	require.Equal(t, exitcode.Cancelled, c.ExitCode(err), said.String())
 	return said.String()
 }

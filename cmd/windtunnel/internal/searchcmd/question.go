@@ -30,7 +30,9 @@ func (f recheckFlags) question(ctx context.Context, path string) (recheck.Questi
 		return recheck.Question{}, fmt.Errorf("--parallel is %d, must not be negative", f.Parallel)
 	}
 	failure, err := resolveFailure(path)
-	q := recheck.Question{File: failure.File, Tags: f.Tags, With: f.serverConfig(), Parallel: f.Parallel, InPlace: f.InPlace}
+	q := recheck.Question{
+		File: failure.File, Tags: f.Tags, With: f.serverConfig(), Parallel: f.Parallel, InPlace: f.InPlace,
+	}
 	// f.export adds the build flags to GOFLAGS.
 	switch err := cmp.Or(err, f.validateServers(false), f.export(ctx)); {
 	case err != nil:

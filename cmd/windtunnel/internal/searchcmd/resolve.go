@@ -22,7 +22,7 @@ import (
 )
 
 // resolved is a failure file with the suite, scenario or test that can replay it. Every command that takes a failure
-// file gets it from resolve.
+// file gets it from resolveFailure.
 type resolved struct {
 	findings.Kept
 	suite    search.Suite        // builds and runs an ordinary test; nil for a simulation

@@ -166,7 +166,9 @@ func (s *SimCommand) search(chosen []*scenarios.Scenario) (explore.Campaign, err
 
 // runAndReport replays the failure files that are already in --out, runs the campaign and reports both. demands has the
 // coverage that each scenario requires.
-func (s *SimCommand) runAndReport(c *console.Console, search explore.Campaign, demands map[string]explore.Demands) error {
+func (s *SimCommand) runAndReport(
+	c *console.Console, search explore.Campaign, demands map[string]explore.Demands,
+) error {
 	selection := slices.Concat(slices.Sorted(slices.Values(s.Scenarios)), []string{"--strategy", search.Strategy.Name})
 	recorder, err := shards.Begin(s.Out,
 		shards.Search{Command: "sim", Selection: strings.Join(selection, " "), Base: search.Base}, s.Shard)

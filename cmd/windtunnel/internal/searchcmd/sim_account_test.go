@@ -67,7 +67,8 @@ func TestSimWithoutARunIsNoSuccess(t *testing.T) {
 	var out bytes.Buffer
 	c, s := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}, &SimCommand{Out: t.TempDir()}
 	search := explore.Campaign{
-		Scenarios: []explore.Scenario{sleepScenario("s", neverFail)}, For: time.Hour, Choose: func([]int) int { return -1 },
+		Scenarios: []explore.Scenario{sleepScenario("s", neverFail)}, For: time.Hour,
+		Choose: func([]int) int { return -1 },
 	}
 	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.runAndReport(c, search, nil)))
 	require.Contains(t, out.String(), "nothing was checked")

@@ -34,8 +34,9 @@ func (s *SimCommand) newFailures(c *console.Console, recorder *shards.Recorder) 
 	_, source, _, _ := runtime.Caller(0) // The lines of a failure are in the source that this program was built from.
 	// Similar is how many similar schedules must pass before a stored failure counts as gone.
 	return &simFailures{SimCommand: s, c: c, recorder: recorder, pipeline: findings.Pipeline{
-		Folder: s.Out, Source: filepath.Join(gotool.ModuleOf(source), "scenarios"), Incident: s.incidentState.document(),
-		Similar: maxSimilar, Shrink: s.Shrink, MinRuns: s.minShrinkRuns, Progress: c.Err, SeedCommand: s.seedCommand,
+		Folder: s.Out, Source: filepath.Join(gotool.ModuleOf(source), "scenarios"),
+		Incident: s.incidentState.document(),
+		Similar:  maxSimilar, Shrink: s.Shrink, MinRuns: s.minShrinkRuns, Progress: c.Err, SeedCommand: s.seedCommand,
 		ReplayCommand: func(_, path string) string { return campaign.ReplayCommand(path) },
 		ShrinkFlag:    "--shrink",
 	}}

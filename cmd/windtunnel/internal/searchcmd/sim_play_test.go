@@ -37,7 +37,7 @@ func sleepScenario(name string, fail func(r *check.Run, by time.Duration)) explo
 	})
 }
 
-// fails and holds are arguments for sleepScenario: with fails a late run fails, and with holds every run passes.
+// fails and neverFail are arguments for sleepScenario. With fails, a late run fails; with neverFail, every run passes.
 func fails(r *check.Run, by time.Duration) { r.Fatalf("late by %v", by) }
 
 func neverFail(*check.Run, time.Duration) {}

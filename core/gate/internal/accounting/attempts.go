@@ -189,7 +189,9 @@ func (a *Accounting) Close(
 	if err != nil || before.Closed {
 		return closing, false, err
 	}
-	a.config.Note(fact.StreamClosed{Stream: stream, At: closing.Last, Why: why, HandedOver: handover.IsHandoverReason(why)})
+	a.config.Note(fact.StreamClosed{
+		Stream: stream, At: closing.Last, Why: why, HandedOver: handover.IsHandoverReason(why),
+	})
 	if !closing.Final {
 		i, _ := a.losses.search(stream)
 		a.losses = slices.Insert(a.losses, i, loss{stream: stream, at: now, why: why})

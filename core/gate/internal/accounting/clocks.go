@@ -67,7 +67,8 @@ func (a *Accounting) WorkerClockLag() (behind time.Duration, known bool) {
 	return a.clock.behind, true
 }
 
-// BehindAtMost is like Behind, but also has a value right after a restart: the whole estimated downtime of the gate.
+// BehindAtMost is like WorkerClockLag, but also has a value right after a restart: the whole estimated downtime of the
+// gate.
 func (a *Accounting) BehindAtMost() time.Duration { return a.clock.behind }
 
 // Reading converts a reading of the job's clock to the window clock, by which managers number windows.

@@ -43,7 +43,8 @@ func (j *Job) madeBy(key uint64) (made []protocol.WorkflowChange, accepted bool)
 
 // change changes the plans of all workflows that a request names. If one plan cannot be changed, it changes no plan.
 func (j *Job) change(e Change) (*protocol.Changed, error) {
-	// Behind is how far the workers' clock is behind the job's clock. After a restart, it is unknown until a report.
+	// WorkerClockLag is how far the workers' clock is behind the job's clock. After a restart, it is unknown until a
+	// report.
 	if _, known := j.accounting.WorkerClockLag(); !known && j.stage == Active && j.isRunning() {
 		return nil, rpc.Errorf(rpc.Busy, "no worker of job %s has reported to this gate yet", j.id)
 	}

@@ -98,7 +98,9 @@ func TestWhatCannotBeChangedIsRefused(t *testing.T) {
 		"wf: not paused":          {change: resume},
 		"wf: paused already":      {prepare: func(b *rig) { _ = b.requestChange(pause) }, change: pause},
 		"has load left":           {prepare: func(b *rig) { b.wait(39 * time.Second) }, change: pause},
-		"only a job that runs":    {prepare: func(b *rig) { b.stepAndTick(Request{&protocol.Cancel{}}) }, change: pause},
+		"only a job that runs": {change: pause, prepare: func(b *rig) {
+			b.stepAndTick(Request{&protocol.Cancel{}})
+		}},
 		"it has 3 users": {change: faster, plan: func(p *Plan) {
 			p.Spec.Workflows[0].Plan = load.WithUsers(load.Stage{From: 3, To: 3, For: time.Minute})
 		}},
@@ -147,7 +149,8 @@ func TestAWorkflowWithoutRequestsLeftDoesNotBlockThePauseOfOthers(t *testing.T) 
 	for _, share := range b.starts[0].Shares {
 		b.stepAndTick(Turn{share}, b.splitOf(share)) // The gate dispatches the share, and the manager splits it.
 	}
-	require.ErrorContains(t, b.requestChange(protocol.Change{Workflow: "rare", Action: load.Pause}), "no request of it left")
+	require.ErrorContains(t, b.requestChange(protocol.Change{Workflow: "rare", Action: load.Pause}),
+		"no request of it left")
 	require.NoError(t, b.requestChange(pause))
 	require.NoError(t, b.requestChange(resume))
 	require.Len(t, b.status().Changes, 2)

@@ -50,8 +50,8 @@ func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 		return
 	}
 	j.skew = behind
-	// j.lag is the time that the job's clock has missed, as during a suspension. Use the smaller of its two estimates,
-	// from the workers' clock and from the wall clock: either may be wrong.
+	// j.missedAge is the time that the job's clock has missed, as during a suspension. Use the smaller of its two
+	// estimates, from the workers' clock and from the wall clock: either may be wrong.
 	j.missedAge = max(j.missedAge, min(-behind, j.now.Wall.Sub(j.now.Time)))
 	if d := &j.countdown; d.runs && d.since <= until {
 		d.since = min(d.since.Add(change), j.now.Time)

@@ -21,7 +21,7 @@ import (
 )
 
 // raised returns the counters that are not zero. A rig is a job under test. Its method step passes it one event, and
-// settle passes it events and then a Tick.
+// stepAndTick passes it events and then a Tick.
 func (b *rig) raised() map[string]uint64 {
 	c, raised := b.config.Counters, map[string]uint64{}
 	for name, counter := range map[string]*atomic.Uint64{

@@ -12,7 +12,7 @@ import (
 // the gate, unless the user has resumed. The numbers 7 and 8 are idempotency keys.
 func TestAPauseBetweenWorkflowsHoldsForTheNextOne(t *testing.T) {
 	for _, isResumed := range []bool{false, true} {
-		// b is a test fixture with a running job. b.step passes one event to the job, and b.settle passes several
+		// b is a test fixture with a running job. b.step passes one event to the job, and b.stepAndTick passes several
 		// events and then a tick.
 		b := runningJob(t, func(p *Plan) {
 			w := p.Spec.Workflows[0]

@@ -13,7 +13,7 @@ import (
 )
 
 // lead makes a manager with a term and a profile the leader of the datacenter "dc". A rig is the fixture with the job
-// under test. Its field world has the time and the gate's conditions, and settle passes events to the job.
+// under test. Its field world has the time and the gate's conditions, and stepAndTick passes events to the job.
 func (b *rig) lead(term uint64, profile ManagerProfile) {
 	profile.Name = "dc"
 	b.world.Managers["dc"] = Manager{Incarnation: term, Term: term, Edition: protocol.Edition, Profile: &profile}

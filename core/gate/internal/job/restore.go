@@ -71,7 +71,7 @@ func (e Resume) apply(j *Job) {
 		return
 	}
 	j.accounting.Resume(e.StoredAt, j.now.Time)
-	// j.lag is time that the job's clock has missed; the wall clock may have made up for it.
+	// j.missedAge is time that the job's clock has missed; the wall clock may have made up for it.
 	j.missedAge = min(j.missedAge, max(-j.accounting.BehindAtMost(), 0))
 	j.checkTime() // the job's time may have run out while no gate ran
 	for i, w := range j.all() {

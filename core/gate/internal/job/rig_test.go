@@ -152,7 +152,8 @@ func (b *rig) successor() *protocol.NextAttempt {
 
 func (b *rig) result(end protocol.EndState) *protocol.Result {
 	return &protocol.Result{
-		Job: "j", Workflow: "wf", Datacenter: "dc", Token: Token, Incarnation: 1, Count: uint64(len(b.allEffects)), Send: 1,
+		Job: "j", Workflow: "wf", Datacenter: "dc", Token: Token, Incarnation: 1,
+		Count: uint64(len(b.allEffects)), Send: 1,
 		State: end, Attempts: []protocol.AttemptEnd{{Attempt: b.stream().Attempt, Worker: "w"}},
 	}
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// In these tests, b is a rig, the fixture with one job. b.settle passes events to the job, and then a Tick. The event
-// Turn says that the gate is about to dispatch a share. The function second changes the job's plan by adding a workflow
-// that waits for the first, and the function longer by making the load last 40 s.
+// In these tests, b is a rig, the fixture with one job. b.stepAndTick passes events to the job, and then a Tick. The
+// event Turn says that the gate is about to dispatch a share. addSecondWorkflow changes the job's plan by adding a
+// workflow that waits for the first, and the function longer by making the load last 40 s.
 func TestAJobIsQueuedOnlyWhileNoWorkflowIsBeingDispatched(t *testing.T) {
 	b := accepted(t, addSecondWorkflow)
 	b.stepAndTick(Turn{b.starts[0].Shares[0]})

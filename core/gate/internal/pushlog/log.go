@@ -109,7 +109,8 @@ func (l *Log) shrink(maxPushes, maxBytes int) {
 	}
 	if maxMissed := max(minMissed, l.maxBytes/missedShare/windowCountsSize); len(l.missedWindows) > 2*maxMissed {
 		newest := l.newest()
-		l.missedWindows = slices.DeleteFunc(l.missedWindows, func(m missedWindow) bool { return m.number < newest[m.K] })
+		l.missedWindows = slices.DeleteFunc(l.missedWindows,
+			func(m missedWindow) bool { return m.number < newest[m.K] })
 		l.missedWindows = l.missedWindows[max(0, len(l.missedWindows)-maxMissed):]
 	}
 }

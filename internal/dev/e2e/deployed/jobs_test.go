@@ -31,8 +31,8 @@ func TestWorkflowsDependOnEachOtherOverThreeDatacenters(t *testing.T) {
 	require.Equal(t, map[string]uint64{"/login": 6, "/browse/t0k": 120, "/checkout/t0k": 60}, f.target.counts())
 }
 
-// The helpers: steady returns a job with 20 requests a second, loaded waits until requests were sent, completes
-// requires a number of requests, and ends requires an exit code and texts in the output.
+// The helpers: steadyJob returns a job with 20 requests a second, awaitLoad waits until requests were sent, completes
+// requires a number of requests, and requireExit requires an exit code and texts in the output.
 func TestClientsQueryFollowCancelAndInterruptJobs(t *testing.T) {
 	f := newFleet(t)
 	f.startGate("gate")

@@ -93,7 +93,8 @@ func (r *player) startNodes() {
 			r.startManager(dc, name)
 			time.Sleep(200 * time.Millisecond) // The manager that starts first leads.
 		case role == plan.Worker && r.plan.Has(func(w plan.Workflow) bool { return w.Function }):
-			r.nodes[name].Start(workloadProgram, "-name", name, "-cores", "2", "-manager", strings.Join(r.managers[dc], ","))
+			r.nodes[name].Start(workloadProgram, "-name", name, "-cores", "2",
+				"-manager", strings.Join(r.managers[dc], ","))
 		case role == plan.Worker:
 			r.startWorker(dc, name, "--cores", "2")
 		}

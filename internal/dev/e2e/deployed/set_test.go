@@ -15,7 +15,6 @@ func TestTheRateOfAJobIsChanged(t *testing.T) {
 	f.startGate("gate", "--data", "/data")
 	f.startDatacenters("dc-a", "dc-b")
 	text := strings.Replace(steadyJob(40*time.Second, "dc-a", "dc-b"), "url: /", `url: "/${counter}"`, 1)
-	// lenient relaxes the job's thresholds, and loaded waits for the first requests.
 	job := f.run(text + lenientThresholds).awaitLoad()
 	id := job.awaitJobID()
 	for _, c := range []struct {
@@ -29,7 +28,7 @@ func TestTheRateOfAJobIsChanged(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		require.InDelta(t, 2*c.rate, f.target.total()-before, c.rate/10, c.flag)
 	}
-	r := job.result(exitComplete, "COMPLETED") // whole is the exit code of a complete result.
+	r := job.result(exitComplete, "COMPLETED")
 	require.Len(t, r.Changes, 4)
 	require.Equal(t, r.Planned, r.Requests)
 	require.Equal(t, r.Requests, f.target.total())

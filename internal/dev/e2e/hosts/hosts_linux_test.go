@@ -95,7 +95,7 @@ func rerunInUserNamespace(t *testing.T) {
 	require.NoError(t, c.Wait())
 }
 
-// The manual is docs/operating/outages.md. The variables rows and outages must repeat its two tables.
+// The manual is docs/operating/outages.md. The variables failureRows and outages must repeat its two tables.
 func TestEachRowOfTheManualHasTrials(t *testing.T) {
 	var failures, links []string
 	for _, r := range failureRows {

@@ -90,7 +90,8 @@ func largeJobCrossesNarrowLinks(f *fleet) {
 	const size = 2 << 20
 	f.writeData(size)
 	links := []*bottleneck{
-		f.limitRate(megabit, f.between("client", outbound, gate)), f.limitRate(megabit, f.between(gate, outbound, manager)),
+		f.limitRate(megabit, f.between("client", outbound, gate)),
+		f.limitRate(megabit, f.between(gate, outbound, manager)),
 		f.limitRate(megabit, f.between(manager, outbound, worker)),
 	}
 	f.submitJudged(10*time.Second, 0, "errors < 1").requireNoLoss()

@@ -28,7 +28,7 @@ func clusterModel(t *testing.T) model {
 	binary, output := filepath.Join(t.TempDir(), "machines.test"), filepath.Join(t.TempDir(), "logs")
 	require.NoError(t, o.Build(t.Context(), folder, ".", binary))
 	guide := worldModel(t)
-	return model{name: "sim/cluster", maxRuns: 200, seedPredictor: &guide, run: func(s Schedule, seed uint64) (logs [2]Log) {
+	run := func(s Schedule, seed uint64) (logs [2]Log) {
 		encoded, err := json.Marshal(s)
 		require.NoError(t, err)
 		result, err := nodes.Run{Chooser: chooserOf(seed), Test: overlay.Run{
@@ -41,7 +41,8 @@ func clusterModel(t *testing.T) model {
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal(encoded, &logs), "%s", encoded)
 		return logs
-	}}
+	}
+	return model{name: "sim/cluster", maxRuns: 200, seedPredictor: &guide, run: run}
 }
 
 // Everything that was recorded on the network of a real kernel must also occur in some run of sim/cluster.

@@ -31,7 +31,7 @@ type model struct {
 	name    string
 	maxRuns int
 	run     func(s Schedule, seed uint64) [2]Log
-	// guide, if set, is a cheaper model that predicts which seeds are worth a run. Its results do not count as
+	// seedPredictor, if set, is a cheaper model that predicts which seeds are worth a run. Its results do not count as
 	// explanations of a real run.
 	seedPredictor *model
 }

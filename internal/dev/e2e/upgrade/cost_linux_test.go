@@ -26,7 +26,7 @@ const costSeeds = 128
 
 // TestCostOfARun prints the CPU time of a run of each scenario of demo.Faults, and its ratio to the CPU time of a
 // release. Both versions run a scenario at the same time and on the same core, so that the load of the machine affects
-// both alike. The version present is this source, and previous is the latest release.
+// both alike. The version current is this source, and previous is the latest release.
 func TestCostOfARun(t *testing.T) {
 	need.Full(t)
 	need.Git(t, root, "rev-parse", "--verify", *release+"^{commit}") // sourceOf would only skip the test

@@ -24,7 +24,7 @@ func (n night) statuses() string { return strings.Join(slices.Sorted(maps.Values
 func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 	need.Full(t)
 	// The last two arguments are the versions of the command and the library: previous is the latest release, and
-	// present is this source. Other releases are named by their commits.
+	// current is this source. Other releases are named by their commits.
 	old := newProject(t, sample("module"), previous, previous)
 	require.Equal(t, "new new new new new", old.runNight("test . --seeds 30").statuses())
 	// The same panic with many goroutines is a separate finding, so the pattern includes the hash.
@@ -243,6 +243,7 @@ func TestAnEarlierCommandFailsWithTheRemedy(t *testing.T) {
 	need.Full(t)
 	p := newProject(t, sample("module"), "0a92090c", current)
 	for _, test := range []string{"Type", "Cluster"} {
-		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+fixedFlags), predatesLibrary)
+		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+fixedFlags),
+			predatesLibrary)
 	}
 }

@@ -109,7 +109,8 @@ func (r *request) sendHeader(status int, headers string) {
 const closeHeader = "Connection: close\r\n"
 
 func (r *request) reply(status int, contentType string, body []byte) {
-	r.sendHeader(status, fmt.Sprintf("%sContent-Type: %s\r\nContent-Length: %d\r\n", closeHeader, contentType, len(body)))
+	r.sendHeader(status,
+		fmt.Sprintf("%sContent-Type: %s\r\nContent-Length: %d\r\n", closeHeader, contentType, len(body)))
 	if r.Request == nil || r.Method != http.MethodHead {
 		_, _ = r.conn.Write(body) // never fails
 	}

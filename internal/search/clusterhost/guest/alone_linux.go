@@ -28,7 +28,9 @@ type Standalone struct {
 }
 
 // RunStandalone starts the server, lets a function use it, and shuts it down.
-func (p *Program) RunStandalone(ctx context.Context, f *Folder, args []string, seed uint64, use func(*Standalone) error) error {
+func (p *Program) RunStandalone(
+	ctx context.Context, f *Folder, args []string, seed uint64, use func(*Standalone) error,
+) error {
 	log, err := os.CreateTemp(f.path, "log")
 	if err != nil {
 		return err

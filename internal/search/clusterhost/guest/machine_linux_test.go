@@ -264,7 +264,8 @@ func TestAnInitializerThatDiesSilentlyHasFailed(t *testing.T) {
 	for script, want := range map[string]error{"exit 0": nil, "exit 2": ErrNoStart} {
 		folder, err := NewFolder(nil)
 		require.NoError(t, err)
-		require.ErrorIs(t, shell.RunStandalone(t.Context(), folder, []string{"-c", script}, 0, (*Standalone).Wait), want)
+		err = shell.RunStandalone(t.Context(), folder, []string{"-c", script}, 0, (*Standalone).Wait)
+		require.ErrorIs(t, err, want)
 		require.NoError(t, folder.Release())
 	}
 }

@@ -77,7 +77,10 @@ const maxTurn = 20 * time.Second
 
 // awaitTurnEnd waits until the turn of task i ends, its process exits, or the guest fails.
 func (m *Machine) awaitTurnEnd(i int, pid int32) {
-	events := []unix.PollFd{{Fd: int32(m.turnEndPipe), Events: unix.POLLIN}, {Fd: int32(m.pidfd(pid)), Events: unix.POLLIN}}
+	events := []unix.PollFd{
+		{Fd: int32(m.turnEndPipe), Events: unix.POLLIN},
+		{Fd: int32(m.pidfd(pid)), Events: unix.POLLIN},
+	}
 	var stall stall
 	for m.err == nil {
 		n, err := poll(events)

@@ -151,7 +151,7 @@ func (c *crash) leave(i *inode, name string) *inode {
 	left.target, left.xattrs, left.original, left.source = i.target, extended, i.original, i.source
 	c.left[i] = left
 	if i.isFile() {
-		// disk is the content that has reached the disk, as opposed to the content that programs see.
+		// onDisk is the content that has reached the disk, as opposed to the content that programs see.
 		left.onDisk = c.leaveContent(i, name)
 		left.current = left.onDisk.clone()
 		return left
@@ -239,7 +239,8 @@ func (c *change) sectors(sector int64) int64 {
 func (c *crash) leaveChange(disk *content, change change, outcome int, name string) {
 	from, until := change.firstPage*pageSize, change.end()
 	cut := func() int64 {
-		return from + c.sector*int64(1+c.decide.choose("cuts of "+name, equalWeights(int(change.sectors(c.sector))-1)...))
+		return from + c.sector*int64(1+c.decide.choose("cuts of "+name,
+			equalWeights(int(change.sectors(c.sector))-1)...))
 	}
 	what := change.describe(name)
 	switch outcome {

@@ -78,8 +78,8 @@ func eachData(file *os.File, from, until int64, visit func(number int64, data []
 // A comparer finds changes that have bypassed the simulated disk. It compares the real files with the state, which
 // follows from the records of the programs' file operations.
 //
-// An inode has two versions. Programs see a folder's entries in names, and a file's content in now. The fields stored
-// and disk have the entries and the content that have reached the disk, and so survive a power cut.
+// An inode has two versions. Programs see a folder's entries in names, and a file's content in current. The fields
+// stored and onDisk have the entries and the content that have reached the disk, and so survive a power cut.
 type comparer struct {
 	state *state
 	// onUnrecorded is called with each file that has changed without a record.

@@ -25,7 +25,7 @@ type inode struct {
 	modified int64  // ns since 1970
 	target   string // where a symbolic link leads
 
-	xattrs           map[string][]byte // xattrs attributes; the map is replaced, never changed
+	xattrs           map[string][]byte // extended attributes; the map is replaced, never changed
 	attributeChanges []attributeChange // not synced, the oldest first
 
 	names  map[string]*inode // the entries of a folder, as programs see them
@@ -37,10 +37,10 @@ type inode struct {
 	mapped  bool     // whether programs also change the file through mmap
 
 	original uint64 // the real inode number of a pre-existing file (see Original) while its content is unchanged, or 0
-	source   string // the real file that has the content; until load reads it, now and disk have only the size
+	source   string // the real file with the content; until load reads it, current and onDisk have only the size
 
-	// changedInOp is the number of the latest operation that changed the inode. allocated is the number of the latest
-	// operation that changed metadata which is needed to find the data, such as the size. See state.sync.
+	// changedInOp is the number of the latest operation that changed the inode. allocatedInOp is the number of the
+	// latest operation that changed metadata which is needed to find the data, such as the size. See state.sync.
 	changedInOp, allocatedInOp uint64
 
 	folder       *inode // with name, one of the file's directory entries, as programs see it; nil if there is none
@@ -111,7 +111,7 @@ func (i *inode) findName(file *inode) bool {
 	return false
 }
 
-// add tracks an unsynced change that has already been applied to i.now.
+// add tracks an unsynced change that has already been applied to i.current.
 func (i *inode) add(c change) {
 	if len(i.changes) == maxChanges {
 		i.changes[0].applyAll(&i.onDisk)
@@ -163,8 +163,8 @@ func (i *inode) replace(r record, size int64, numbers []int64, pages map[int64]*
 	}
 }
 
-// sync applies to i.disk what the operations up to the given operation number have written between the offsets from and
-// until. It reports whether they have resized the file or allocated pages.
+// sync applies to i.onDisk what the operations up to the given operation number have written between the offsets from
+// and until. It reports whether they have resized the file or allocated pages.
 func (i *inode) sync(number uint64, from, until int64) (allocates bool) {
 	whole := from == 0 && until >= i.current.size
 	last := -1

@@ -10,7 +10,7 @@ import (
 // record is one change of a disk. Files and folders are identified by their inode numbers.
 type record struct {
 	shm.Record
-	name, newName string // file names; second is the new name of a rename
+	name, newName string // file names; newName is for a rename
 	stack         string // the program's call stack at the change, if known
 	data          []byte // valid until the record's memory is used again
 }

@@ -51,7 +51,9 @@ func (d *Disk) RemoveIfEmpty(name string) error {
 	if info, err := os.Lstat(path); err != nil || info.Size() > 0 {
 		return nil
 	}
-	if err := errors.Join(d.applyRecords(), os.Remove(path), d.touch(filepath.Dir(name), time.Unix(0, shm.Epoch))); err != nil {
+	if err := errors.Join(
+		d.applyRecords(), os.Remove(path), d.touch(filepath.Dir(name), time.Unix(0, shm.Epoch)),
+	); err != nil {
 		return err
 	}
 	return d.scanForChanges(func(string) {})

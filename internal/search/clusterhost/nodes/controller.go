@@ -219,7 +219,7 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 	case control.FindSQLite:
 		reply.Streams, err = h.c.findSQLite(n)
 	case control.Signal:
-		// A signal makes the exit of the process expected (ending). The exit is only "excused" if it is expected
+		// A signal makes the exit of the process expected. The exit is only "excused" if it is expected
 		// because of a signal that does not ask the process to stop, such as SIGHUP.
 		if n.policy == nil && runs || asksToStop(syscall.Signal(r.Signal)) {
 			n.excused = (n.excused || !n.exitExpected) && !asksToStop(syscall.Signal(r.Signal))

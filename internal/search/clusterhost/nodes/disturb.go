@@ -118,7 +118,7 @@ type episode struct {
 	when       time.Duration  // when is the episode's start, from the beginning of its slot.
 	lasts      time.Duration
 	nodeChoice int // nodeChoice selects the affected nodes.
-	focus      int // focus, unless 0, selects a single node (from 1) in place of where.
+	focus      int // focus, unless 0, selects a single node (from 1) in place of nodeChoice.
 	side       int // side selects the direction of the fault.
 	strength   int
 	// operation is the number of the operation of the program at which the power fails, from the beginning of the

@@ -26,7 +26,7 @@ func (in *injector) awaitAction(r control.Request, respond func(control.Reply)) 
 		latest.Text += fmt.Sprintf(", which fails: %.120q", r.Args[0])
 	}
 	in.operator = operator{respond: respond, servers: r.Nodes}
-	if in.faultPlan == nil || len(r.Nodes) == 0 { // disturbed is nil while the test asks for no faults.
+	if in.faultPlan == nil || len(r.Nodes) == 0 { // faultPlan is nil while the test asks for no faults.
 		in.operator.wake(control.Reply{Absent: true}) // There is no further action.
 	}
 }

@@ -32,7 +32,7 @@ func (in *injector) drawOutageWait(d *disturbance) (reply control.Reply) {
 
 // noteWrite records the time of a successful write, which the workload reports with control.Written.
 func (in *injector) noteWrite() {
-	if in.faultPlan != nil { // disturbed is the current request for faults.
+	if in.faultPlan != nil { // faultPlan is the current request for faults.
 		in.faultPlan.written = in.clock.Now
 	}
 }

@@ -19,7 +19,8 @@ func pacedFaults(
 	c, _, _ := threeServers(chooser)
 	c.run.Short = new(bool)
 	advance(c, 77*time.Millisecond)
-	length = mustRequest(t, c, control.Request{Action: control.DrawLength, Min: shortest, Max: 20 * time.Second}).Delayed
+	draw := control.Request{Action: control.DrawLength, Min: shortest, Max: 20 * time.Second}
+	length = mustRequest(t, c, draw).Delayed
 	mustRequest(t, c, control.Request{Action: control.DisturbWorkload, Faults: kinds})
 	advance(c, length)
 	begins = map[string][]time.Duration{}

@@ -60,8 +60,8 @@ func (c *cluster) actOnRealisticNetwork(r control.Request) error {
 }
 
 // blackHole drops the packets of all connections of a node, or of its connections to one peer. The drawn numbers of the
-// episode (side, where and strength) select which. Like the other faults in this file, it returns the function that
-// ends the episode, or nil if there is nothing to undo.
+// episode (side, nodeChoice and strength) select which. Like the other faults in this file, it returns the function
+// that ends the episode, or nil if there is nothing to undo.
 func (in *injector) blackHole(e *episode, n *node) func() {
 	var peers []*network.Endpoint
 	if conns := in.net.ConnsOf(n.Endpoint); len(conns) > 0 && e.side%2 == 1 {

@@ -56,8 +56,9 @@ func TestTheRunDecidesWhetherFaultsDisturbTheFirstStart(t *testing.T) {
 func newRestartingRig(t *testing.T, shape int) *rig {
 	c, _, _ := threeServers(choice.NewReplayer(nil, nil))
 	require.NoError(t, c.injector.disturb([]string{gracefulRestart}))
-	// where: 1 selects node b.
-	c.injector.begin(c.injector.faultPlan, &episode{kind: gracefulRestart, nodeChoice: 1, lasts: time.Second, shape: shape})
+	// nodeChoice: 1 selects node b.
+	c.injector.begin(c.injector.faultPlan,
+		&episode{kind: gracefulRestart, nodeChoice: 1, lasts: time.Second, shape: shape})
 	return c
 }
 
@@ -94,7 +95,8 @@ func TestARollingRestartStopsOneNodeAtATime(t *testing.T) {
 func TestCalmWaitsForAShutdownAndEndsARollingRestart(t *testing.T) {
 	c := newRestartingRig(t, restartRolling)
 	c.controller.receiveFrame(c.roster.test, frame{Kind: shm.FrameDial, Conn: 1})
-	c.controller.receiveFrame(c.roster.test, frame{Kind: shm.FrameData, Conn: 1, Data: []byte(`{"action":"calm"}` + "\n")})
+	c.controller.receiveFrame(c.roster.test,
+		frame{Kind: shm.FrameData, Conn: 1, Data: []byte(`{"action":"calm"}` + "\n")})
 	advance(c, 5*time.Second)
 	require.Equal(t, "accept", received(c.roster.test, 1))
 	c.injector.endShutdown(c.roster.named("b"))

@@ -53,7 +53,7 @@ func buildTestRun(t *testing.T, folder, test string) Run {
 	return run
 }
 
-// measured is like built, but also builds the programs that the test starts.
+// measured is like buildTestRun, but also builds the programs that the test starts.
 func measured(t *testing.T, folder, test string) Run {
 	t.Helper()
 	need.Full(t)

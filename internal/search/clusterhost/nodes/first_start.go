@@ -54,7 +54,8 @@ func (fs *firstStarts) postpone(n *node) bool {
 		return false
 	}
 	s.fault = &episode{
-		kind: startKinds[ask("kind", len(startKinds), nil)], lasts: shortestEpisode << ask("length", episodeLengths, nil),
+		kind:      startKinds[ask("kind", len(startKinds), nil)],
+		lasts:     shortestEpisode << ask("length", episodeLengths, nil),
 		operation: 1 + ask("operation", maxStartOperations, nil), starting: n,
 	}
 	in.record.addDrawnEpisode(s.fault, aimLabel(s.Name))

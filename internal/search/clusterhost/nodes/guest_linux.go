@@ -178,7 +178,7 @@ func (gs *guests) saveSnapshot(n *node) error {
 }
 
 // launchGuest starts the process of an installed program. An empty Guest.Kind means that the program is no database.
-// n.life numbers the node's processes, and n.program.Ends says that the program is expected to end by itself.
+// n.incarnation numbers the node's processes, and n.program.Ends says that the program is expected to end by itself.
 func (c *cluster) launchGuest(n *node, p *process) (err error) {
 	g, files := n.guest, guest.Files{Disk: n.disk}
 	var delayed guest.CallClass

@@ -62,7 +62,9 @@ func mayHoldFrom(c *rig, n *node) uint64 {
 // wait.
 func hold(c *rig, n *node) time.Duration {
 	mayHoldFrom(c, n)
-	c.injector.handleHeld(n, frame{Kind: shm.FrameHeld, At: c.clock.Now, Data: []byte("43\tmain.sweep\t/src/main.go\n")})
+	c.injector.handleHeld(n, frame{
+		Kind: shm.FrameHeld, At: c.clock.Now, Data: []byte("43\tmain.sweep\t/src/main.go\n"),
+	})
 	return time.Duration(int64(n.countedPlaces().Until) - c.clock.Now)
 }
 

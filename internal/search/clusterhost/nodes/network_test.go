@@ -163,7 +163,10 @@ func TestBusiestNamesTheServerWithTheMostRecentTraffic(t *testing.T) {
 // firstPartition returns a cluster during its first partition, which lasts 12.8 s. answers sets the other choices of
 // that partition, by their names.
 func firstPartition(t *testing.T, answers map[string]int) *rig {
-	all := map[string]int{"fault disturb/partition/episode 0": 1, "fault disturb/partition/length 0": episodeLengths - 1}
+	all := map[string]int{
+		"fault disturb/partition/episode 0": 1,
+		"fault disturb/partition/length 0":  episodeLengths - 1,
+	}
 	for what, answer := range answers {
 		all["fault disturb/partition/"+what+" 0"] = answer
 	}
@@ -297,7 +300,8 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 		"unacknowledged data":     {probes, write, shm.FrameTimedOut, 964},
 		"healed in time":          {probes, later(170, func(c *rig, _, _ *node) { c.net.SetPartitions(nil) }), 0, 0},
 		"it still hears": {
-			probes, later(100, func(c *rig, a, b *node) { sendFrame(c, b, a, shm.FrameData, 1) }), shm.FrameTimedOut, 250,
+			probes, later(100, func(c *rig, a, b *node) { sendFrame(c, b, a, shm.FrameData, 1) }),
+			shm.FrameTimedOut, 250,
 		},
 		"the peer has rebooted": {probes, later(50, func(c *rig, _, b *node) {
 			c.net.PowerOff(b.Endpoint)

@@ -58,7 +58,7 @@ type node struct {
 
 	powerFault        *overlay.Fault // powerFault is the episode in which the disk may end the process.
 	latestCut         *overlay.Fault // latestCut is the fault by which the power has failed last.
-	diskErrorsAtStart uint64         // diskErrorsAtStart is the number of errors that the disk had before this process started.
+	diskErrorsAtStart uint64         // the number of errors that the disk had before this process started
 	powerEnds         bool           // powerEnds says that the power fails when the program ends, if not before.
 
 	faultyUntil int64 // faultyUntil is when the node stops counting towards a faultLimit.
@@ -83,7 +83,7 @@ type process struct {
 	log         *assertions.Log
 	command     *exec.Cmd // command may be read by other goroutines once the process has ended.
 	osProcess   atomic.Pointer[os.Process]
-	guestLeader atomic.Int64 // the process group of an installed program, for which started is nil
+	guestLeader atomic.Int64 // the process group of an installed program, for which osProcess is nil
 	began       int64        // the virtual time of its start
 	ended       chan struct{}
 	result      overlay.Result

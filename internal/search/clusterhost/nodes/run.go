@@ -140,8 +140,8 @@ func (r *Run) assemble(ctx context.Context, folder string, cpu *affinity) (*clus
 	slow := &delays{run: r, roster: all, choices: draws, outcome: out}
 	c := &cluster{
 		ctx: ctx, run: r, clock: clock, net: net, roster: all, choices: draws, outcome: out, record: rec,
-		injector: faults, delays: slow, triggers: newTriggers(faults), folder: folder, processCounts: map[string]uint64{},
-		starts:  &firstStarts{injector: faults},
+		injector: faults, delays: slow, triggers: newTriggers(faults), folder: folder,
+		processCounts: map[string]uint64{}, starts: &firstStarts{injector: faults},
 		replies: &replyFaults{clock: clock, net: net, injector: faults, delays: slow}, affinity: cpu,
 		guests: &guests{ctx: ctx, run: r, roster: all, callers: map[uint64][]frame{}},
 	}
@@ -172,7 +172,7 @@ func (r *Run) shiftClocks() {
 // wallTime converts a virtual time to the time of a wall clock without skew.
 func (r *Run) wallTime(now int64) time.Time { return time.Unix(0, now).Add(r.Test.ClockShift) }
 
-// seedOf returns the seed for the random numbers of a node's current process. n.life changes with each restart.
+// seedOf returns the seed for the random numbers of a node's current process. n.incarnation changes with each restart.
 func (r *Run) seedOf(n *node) uint64 {
 	return choice.Mix(choice.HashString(r.Test.Seed^r.NodeSeed, n.Name), n.incarnation)
 }

@@ -69,7 +69,8 @@ func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err err
 		return err
 	}
 	for _, s := range servers {
-		if s.Snapshot, err = guest.CachedSnapshot(fmt.Sprint("setup ", savedSetups.Add(1)), s.machine.Save); err != nil {
+		s.Snapshot, err = guest.CachedSnapshot(fmt.Sprint("setup ", savedSetups.Add(1)), s.machine.Save)
+		if err != nil {
 			return fmt.Errorf("save the data of %s after the setup command: %w", s.Program.Name, err)
 		}
 	}

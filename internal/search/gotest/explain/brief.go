@@ -52,7 +52,7 @@ func (b *block) add(tone screen.Tone, text string) {
 }
 
 // addClipped adds the text that write produces, which is a part of the long form. If the text has more than limit
-// lines, part leaves out the middle.
+// lines, it leaves out the middle.
 func (b *block) addClipped(limit int, write func(*strings.Builder)) {
 	var text strings.Builder
 	write(&text)

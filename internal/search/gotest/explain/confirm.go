@@ -239,7 +239,7 @@ func cannotConfirm(t run.Test, a narrative.Narrative, cause *explore.Failure) er
 		return errors.New("its nodes need `windtunnel test`")
 	case a.Run.UsesEthernet:
 		return errors.New("it uses the address of eth0, and an isolated run has only loopback")
-	case realWaitOf(a, cause) > maxWait && !t.Programs: // Programs of sim/ops have virtual time under plain go test, too.
+	case realWaitOf(a, cause) > maxWait && !t.Programs: // sim/ops programs have virtual time in plain go test, too.
 		return fmt.Errorf("it waits for %v, in real time", realWaitOf(a, cause).Round(time.Second))
 	case len(a.Run.Delays) == 0 && len(a.ShortReads) > 0:
 		return errors.New("it cannot split a write")

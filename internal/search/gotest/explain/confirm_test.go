@@ -177,7 +177,8 @@ func TestPausesImposeTheOrderOfTheFailingRun(t *testing.T) {
 		"at first, only the delays have sleeps")
 	all := withOrderedSleeps(pauses, map[int]bool{2: true, 3: true})
 	require.Equal(t, "sleeps of 20ms at cache.go:31 and 40ms at cache.go:52", formatSleeps(sleepSites(all)))
-	require.Equal(t, "a sleep of 20ms at cache.go:52", formatSleeps(sleepSites(withOrderedSleeps(pauses, map[int]bool{3: true}))))
+	require.Equal(t, "a sleep of 20ms at cache.go:52",
+		formatSleeps(sleepSites(withOrderedSleeps(pauses, map[int]bool{3: true}))))
 }
 
 func TestSleepsAlsoCoverLoopIterationsNearTheDelayedOne(t *testing.T) {

@@ -32,7 +32,7 @@ func TestPlainRunsReachRealServersOnlyWithOutside(t *testing.T) {
 	require.NoError(t, err)
 	for _, outside := range []bool{false, true} {
 		test := run.Test{Name: t.Name(), Outside: outside, Profile: run.Profile{Timeout: time.Minute}}
-		// A native is a test binary that runs as ordinary Go. Outside allows it to connect to real servers.
+		// A plainBinary is a test binary that runs as ordinary Go. Outside allows it to connect to real servers.
 		result := (&plainBinary{binary: self}).run(t.Context(), test, []string{"STAND_IN=" + standIn.Addr().String()})
 		require.Equal(t, outside, result.Passed, result.Output)
 	}

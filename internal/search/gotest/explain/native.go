@@ -45,7 +45,7 @@ type plainBinary struct {
 	reportsLeaks bool
 	// reportsHangs says that a run prints its goroutines before it is stopped.
 	reportsHangs bool
-	// until, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
+	// endsRun, if it is set, ends a run by returning true for its output. It is for a test that fails and then hangs.
 	endsRun func(output []byte) bool
 	// refused is the error of a run for which sourcetree.IsInconclusive is true, for example because a write or a
 	// connection was refused. Such a run says nothing about the failure.
@@ -288,8 +288,8 @@ func (n *plainBinary) run(ctx context.Context, t run.Test, env []string) verdict
 	return verdict.PlainRun{Passed: passed, Output: text, TimedOut: isStopped}
 }
 
-// libraryPosition returns native.failureLine for a failure. The overlay moves lines, such as the line at which package
-// testing reports that it cannot remove a temporary folder.
+// libraryPosition returns plainBinary.failureLine for a failure. The overlay moves lines, such as the line at which
+// package testing reports that it cannot remove a temporary folder.
 func libraryPosition(p gotest.Package, cause *explore.Failure) (position [2]string) {
 	file, number, _ := findings.Position(cause)
 	line, err := strconv.Atoi(number)

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// The number of points at which pinpoint tries a delay: maxPinpointed for a goroutine that was delayed at all of its
-// points, and maxNeighbors for a goroutine that was delayed in a test's own code.
+// The number of points at which narrowDelays tries a delay: maxPinpointed for a goroutine that was delayed at all of
+// its points, and maxNeighbors for a goroutine that was delayed in a test's own code.
 const (
 	maxPinpointed = 64
 	maxNeighbors  = 12

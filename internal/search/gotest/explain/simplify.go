@@ -137,7 +137,8 @@ func hangsAfterCheck(r overlay.Result) (failedAt time.Duration, hangs bool) {
 // necessary only because removing it renumbers the points, so that a later delay misses its line.
 func (s shrinker) renumbered(ctx context.Context, choices explore.Choices) (sets []explore.Choices) {
 	base := withoutDelays(choices)
-	if delays := len(choices) - len(base); delays < 2 || delays > maxDelaysToPair || s.test.Cluster || s.isOutOfTime(ctx) {
+	if delays := len(choices) - len(base); delays < 2 || delays > maxDelaysToPair ||
+		s.test.Cluster || s.isOutOfTime(ctx) {
 		return nil
 	}
 	failing, err := runWithLog(ctx, s.test, choices)
@@ -213,7 +214,7 @@ func (s shrinker) tryChoices(ctx context.Context, file explore.File, choices exp
 	return changed, ok
 }
 
-// replay is like the method with, and also returns the failure of the new run.
+// replay is like tryChoices, and also returns the failure of the new run.
 func (s shrinker) replay(
 	ctx context.Context, file explore.File, choices explore.Choices,
 ) (explore.File, *explore.Failure, bool) {

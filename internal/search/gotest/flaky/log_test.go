@@ -155,7 +155,8 @@ func TestFailuresAreReadFromLogs(t *testing.T) {
 func TestALoggedFailureMatchesOnlyASimilarMessage(t *testing.T) {
 	const testify = "\n\tError Trace:\t/build/a_test.go:9\n\tError:\tReceived unexpected error:\n\t\t"
 	failed := func(text string) string {
-		return "--- FAIL: TestA (0.00s)\n    a_test.go:9: " + strings.ReplaceAll(text, "\n", "\n"+continuationIndent) + "\n"
+		return "--- FAIL: TestA (0.00s)\n    a_test.go:9: " +
+			strings.ReplaceAll(text, "\n", "\n"+continuationIndent) + "\n"
 	}
 	const access = "data race\nRead at 0x1 by goroutine 8:\n  m.get()\n      /m/m.go:9 +0x1\n\n" +
 		"Previous write at 0x1 by goroutine 7:\n  m.set()\n      /m/m.go:"
@@ -190,7 +191,8 @@ func TestALineSplitOverJSONEventsIsJoined(t *testing.T) {
 func TestSummaryOfGotestsumIsRead(t *testing.T) {
 	targets := parseLog("=== Failed\n=== FAIL: a TestA (re-run 1) (0.00s)\n    a_test.go:9: got 1\n\n" +
 		"=== FAIL: b  (0.00s)\n    b_test.go:3: in TestMain\n\nDONE 2 tests")
-	want := Target{Test: "TestA", fromLog: true, logClues: []clue{{file: "a_test.go", line: "9", gist: message.Of("got")}}}
+	want := Target{Test: "TestA", fromLog: true,
+		logClues: []clue{{file: "a_test.go", line: "9", gist: message.Of("got")}}}
 	require.Equal(t, []Target{want}, targets)
 }
 

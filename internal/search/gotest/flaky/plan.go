@@ -168,7 +168,7 @@ func (p plan) nextIn(current phase) (step, bool) {
 	default:
 		limit := max(p.leftFor(firstPass), c.For/2) / 6
 		s := step{stage: stage{delays: short, race: true}, limit: max(limit, time.Second), seeds: seeds, base: c.Base}
-		// The target's clues are the lines at which the user's log shows that the test may have failed.
+		// The target's logClues are the lines at which the user's log shows that the test may have failed.
 		return s, isNew && p.found && p.onlyTiming && len(p.target.logClues) == 0 &&
 			p.hasTried(stage{delays: busy}) && !p.hasTried(s.stage)
 	}

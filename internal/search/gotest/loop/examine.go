@@ -116,7 +116,7 @@ func Examine(first Ended, m Mode, passed int, repeat Repeater, isSame func(Ended
 }
 
 // compareRounds checks whether every process of a sample fails in the same later round. The earlier rounds, which pass,
-// then serve as the control runs. The result is Gone if the control runs lack the failure, and otherwise Stands.
+// then serve as the control runs. The result is Gone if the control runs lack the failure, and otherwise StillFails.
 func (s *Sighting) compareRounds(again sample) account.Outcome {
 	if again.Runs < 2 || !again.isConstant() || again.rounds[0] != s.Mode.Rounds {
 		return account.StillFails

@@ -47,7 +47,8 @@ func TestGoroutinesAreNamedAfterTheirCode(t *testing.T) {
 		}
 		return taken
 	}
-	require.Equal(t, map[uint32]string{1: "TestX", 2: "TestX.func1", 3: "TestX#2"}, newNarrator().goroutines(overlay.Result{
+	want := map[uint32]string{1: "TestX", 2: "TestX.func1", 3: "TestX#2"}
+	require.Equal(t, want, newNarrator().goroutines(overlay.Result{
 		Events: []overlay.Taken{
 			ofTest(1, true, "example.com/m/queue.helper"),
 			ofTest(2, false, "example.com/m/queue.helper", "example.com/m/queue.TestX.func1"),

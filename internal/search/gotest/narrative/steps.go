@@ -235,7 +235,9 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 			steps = steps[:n]
 		}
 		if caller := t.Package.Place(t.source, "", e.inTest); s.causes[i] && e.origin != Test && caller != step.Place {
-			cause := Step{Goroutine: step.Goroutine, Place: caller, Origin: Test, rank: supporting, functionIsObvious: true}
+			cause := Step{
+				Goroutine: step.Goroutine, Place: caller, Origin: Test, rank: supporting, functionIsObvious: true,
+			}
 			cause.Function = functionName(e.inTest.Function)
 			cause.note("in the test", "")
 			cause.note("leads to the next line", "")
@@ -272,7 +274,8 @@ func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	case e.phase == resumed:
 		step.note(t.wokenBy(e), "")
 	case e.file != nil:
-		step.Notes, step.eventNotes = append(step.Notes, step.FileOperation), append(step.eventNotes, shortFileText(e.file))
+		step.Notes = append(step.Notes, step.FileOperation)
+		step.eventNotes = append(step.eventNotes, shortFileText(e.file))
 	case e.indirect: // the operation is inside a dependency
 		step.Notes = append(step.Notes, libraryOperation(e))
 	}

@@ -96,8 +96,8 @@ func (r *Run) repeat(ctx context.Context, f Failure) account.Outcome {
 	return p.repeat.outcomeFor(f.TestFailure)
 }
 
-// outcomeFor returns what the process shows as the control run of a failure: Stands if the test has failed again, Gone
-// if it has passed, and otherwise Unclear.
+// outcomeFor returns what the process shows as the control run of a failure: StillFails if the test has failed again,
+// Gone if it has passed, and otherwise Unclear.
 func (p *process) outcomeFor(f verdict.TestFailure) account.Outcome {
 	isSameTest := func(again verdict.TestFailure) bool { return again.Test == f.Test }
 	switch {

@@ -11,7 +11,7 @@ import (
 )
 
 // Each case has the output of a process that failed, and a process that repeats it. The failure is Gone (flaky) if its
-// test passes in the repetition, Stands if it recurs, and is Unclear otherwise.
+// test passes in the repetition, StillFails if it recurs, and is Unclear otherwise.
 func TestOnlyAPassOfTheSameTestMakesAFailureFlaky(t *testing.T) {
 	const (
 		runA, runB = "=== RUN   TestA\n", "=== RUN   TestB\n"

@@ -38,7 +38,8 @@ type call struct {
 	resultForms []textForm // the text form of each result that is compared
 }
 
-// operationsOf fills w.operations and w.made (the argument functions) from the arguments of the call of ops.Check.
+// operationsOf fills w.operations and w.generators (the argument functions) from the arguments of the call of
+// ops.Check.
 func (w *writer) operationsOf() error {
 	if w.call.Ellipsis.IsValid() {
 		return errors.New("the operations are not written in the call of ops.Check")

@@ -35,7 +35,9 @@ func libraryRaces(p Plan, r overlay.Result) []mutation {
 	})
 	// A delay lets all other goroutines run, so one race of each line is enough: the race that needs the shortest
 	// delay.
-	slices.SortStableFunc(found, func(a, b mutation) int { return int(a.places[0].minDelay) - int(b.places[0].minDelay) })
+	slices.SortStableFunc(found, func(a, b mutation) int {
+		return int(a.places[0].minDelay) - int(b.places[0].minDelay)
+	})
 	var races []mutation
 	for _, m := range found {
 		if m.arm == pairArm && weights[m.sitePair[0]] > 0 { // pairArm: the mutation adds a delay at a call site.

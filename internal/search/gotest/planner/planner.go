@@ -85,7 +85,7 @@ type Planner struct {
 	starts       []Plan // the plans of startArm that have not run
 	pools        [arms]pool
 	reward       [arms]float64 // the moving average of the fraction of an arm's runs that had a new feature
-	tolerance    float64       // the moving average of the fraction of deadlineArm's runs whose timeout the test tolerated
+	tolerance    float64       // moving average of the fraction of deadlineArm's runs whose timeout the test tolerated
 
 	turns, blindTurns roundRobin // see nextArm
 }
@@ -144,7 +144,7 @@ func (g *Planner) Next(seed uint64) (index int, p Plan) {
 	r := g.plan(index, seed)
 	g.planned++
 	g.open[index] = r
-	// A Blind plan has only a seed. The planner learns nothing from the run of a Final plan.
+	// The planner learns nothing from the run of a Final plan.
 	if !r.plan.IsSeedOnly() && !r.plan.Final() && r.arm.mayBeExtended() {
 		remember(g.made, r.plan.runID())
 	}

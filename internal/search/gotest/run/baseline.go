@@ -143,7 +143,7 @@ func (t Test) examineCounting(ctx context.Context) Baseline {
 
 // examine returns the baseline for the date and the kind of sockets that t has.
 func (t Test) examine(ctx context.Context) Baseline {
-	// The recorded operations (visits) show whether a deadline can pass. t.With has the test's simulated servers.
+	// The recorded operations (recordVisits) show whether a deadline can pass. t.With has the test's simulated servers.
 	first, err := t.Run(ctx, Options{recordVisits: t.With == nil})
 	t.Inexact = t.realSockets || t.mayBeInexact(first) && first.Records.Uses.Has(shm.UsesProcess)
 	b := t.judgeFirst(first, err)
@@ -190,8 +190,8 @@ func (t Test) examine(ctx context.Context) Baseline {
 		return b
 	}
 	if first.refusedLink != "" {
-		return b.obstructed(Writes, "it needs a hard link to "+first.refusedLink+", by which it could change that file; "+
-			"let it copy the file, or "+sourcetree.InPlaceAdvice)
+		return b.obstructed(Writes, "it needs a hard link to "+first.refusedLink+
+			", by which it could change that file; let it copy the file, or "+sourcetree.InPlaceAdvice)
 	}
 	return b.obstructed(AlwaysFails, first.Failure.Key+": "+first.Failure.Message)
 }

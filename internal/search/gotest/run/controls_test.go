@@ -128,7 +128,8 @@ func TestFailureWithOnlyOneKindOfSocketsIsSetAsideWithItsReason(t *testing.T) {
 		}}
 		b := Test{Name: "TestX", Harness: h}.Examine(t.Context(), time.Hour)
 		require.Equal(t, NoObstacle, b.Obstacle)
-		require.Equal(t, account.OfSetAside(want, max(b.SetAsideRuns().Started, 1)).WithKey(b.runs.key), b.SetAsideRuns())
+		require.Equal(t, account.OfSetAside(want, max(b.SetAsideRuns().Started, 1)).WithKey(b.runs.key),
+			b.SetAsideRuns())
 	}
 }
 

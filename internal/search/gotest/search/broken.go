@@ -44,7 +44,8 @@ func (r *roster) judgeBroken(test run.Test, b run.Baseline) run.Baseline {
 		return b
 	}
 	// Wanted is set under --flaky. Divisible says that the test has subtests which can be searched one by one.
-	b, remark, plain := r.runPlainControl(test, b, r.env.Wanted != nil && test.Name == rootTest(test.Name) && !b.Divisible)
+	b, remark, plain := r.runPlainControl(test, b,
+		r.env.Wanted != nil && test.Name == rootTest(test.Name) && !b.Divisible)
 	if wantsOutside(b) {
 		b, _ = b.Judge(account.Facts{Doubt: account.AfterRefusal}, nil)
 		remark += "; to get a verdict without it, use --skip"

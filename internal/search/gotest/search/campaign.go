@@ -223,7 +223,7 @@ func compareRuns(a, b run.Planned) int {
 // maxFailures is the number of different failures at which the search of a test ends.
 const maxFailures = 100
 
-// maxOrders bounds seen.orders. An order that no longer fits counts as new each time that it occurs.
+// maxOrders bounds testResults.orders. An order that no longer fits counts as new each time that it occurs.
 const maxOrders = 1 << 14
 
 // newSharing returns the campaign without any test.
@@ -267,8 +267,8 @@ func (s *sharing) add(tests []Searched) {
 		}
 		s.tests = append(s.tests, contender{
 			Progress: test.Before, alone: test.Alone && !s.Exhaustive, took: test.Took, weight: weight,
-			capped: test.orders.All, most: test.orders.RunsLeft, isSubtest: test.part, onlyEarlier: test.Before.Runs > 0,
-			hasFailed: test.failed,
+			capped: test.orders.All, most: test.orders.RunsLeft, isSubtest: test.part,
+			onlyEarlier: test.Before.Runs > 0, hasFailed: test.failed,
 		})
 		report := explore.Report{Scenario: t.ScenarioName(), Base: s.Base, Strategy: explore.Random.Name}
 		s.seen = append(s.seen, testResults{

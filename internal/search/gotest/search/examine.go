@@ -248,8 +248,8 @@ func (e *env) recheckAlone(c *candidate, all []*candidate) run.Baseline {
 			c.test.ScenarioName())
 		return account.Gone
 	})
-	// And merges two baselines, so that one decision settles the failures of both. Plus adds runs that are already set
-	// aside, and Aside returns a baseline's runs that have not passed.
+	// WithRunsOf merges two baselines, so that one decision settles the failures of both. Plus adds runs that are
+	// already set aside, and SetAsideRuns returns a baseline's runs that have not passed.
 	switch {
 	case !stands:
 		return alone.WithRunsOf(b)

@@ -142,7 +142,8 @@ func (k *knownFailure) count(test run.Test, found explore.Found, runs int) {
 // accepted is the user's reason for accepting it, or "".
 func newKnown(p gotest.Package, scenario string, kept findings.Kept, accepted string) *knownFailure {
 	k := &knownFailure{
-		pkg: p, scenario: scenario, otherTests: settings.Read(kept.File.Config).Also, stored: run.StoredIn(p, kept.File),
+		pkg: p, scenario: scenario, otherTests: settings.Read(kept.File.Config).Also,
+		stored: run.StoredIn(p, kept.File),
 	}
 	// run.HasGuessedKey mistakes a file without a schedule for a file of an early version, whose key is unreliable.
 	k.stored.Guessed = k.stored.Guessed && !hasNoSchedule(kept)

@@ -57,7 +57,8 @@ func TestEarlierRunsCountOnlyWithTheSameBaselineAndANewRun(t *testing.T) {
 	e, m := New(t.Context(), Config{}), Memory{Tests: map[string]Remembered{}}
 	e.scheduler.earlierProgress = map[string]Memory{"": m}
 	m.Note("TestX", run.Baseline{Hash: 1}, Progress{Runs: 50}, false)
-	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].needsBaseline()) // The baseline is run again.
+	// The baseline is run again.
+	require.True(t, e.scheduler.candidates([]run.Test{{Name: "TestX"}})[0].needsBaseline())
 	require.Equal(t, 50, m.resume("TestX", run.Baseline{Hash: 1}).Runs)
 	require.Zero(t, m.resume("TestX", run.Baseline{Hash: 2}))
 

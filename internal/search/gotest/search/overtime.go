@@ -45,7 +45,8 @@ func (s *scheduler) inOvertime(work func()) {
 // search from passing, unless the user has chosen the time of the search. It adds nothing if the baseline already has
 // runs that may be failures (Doubts).
 func (e *env) unfinishedAccount(c *candidate) account.Account {
-	if e.MaxFor == 0 || c.isSubtest || e.ctx.Err() != nil || c.baseline != nil && c.baseline.SetAsideRuns().Doubts() != "" {
+	if e.MaxFor == 0 || c.isSubtest || e.ctx.Err() != nil ||
+		c.baseline != nil && c.baseline.SetAsideRuns().Doubts() != "" {
 		return account.Account{}
 	}
 	return account.OfSetAside(account.NotEndedInTime, 1)

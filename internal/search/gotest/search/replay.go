@@ -168,7 +168,7 @@ func (p *replayer) addFailing(test run.Test, k *knownFailure, r findings.Replaye
 	if accepted != "" {
 		k.finding.Accepted, k.finding.Note = accepted, ""
 	} else if r.Verdict == explore.OtherFailure {
-		k.otherTests = nil // The tests in k.also had the recorded failure, not this different failure.
+		k.otherTests = nil // Those tests had the recorded failure, not this different failure.
 		file := r.Found().File
 		stored := p.env.failureSettings(test, k.seen)
 		stored.TypeTest, stored.Subtest = settings.Read(r.File.Config).TypeTest, k.seen.Subtest

@@ -256,7 +256,8 @@ func (r Result) describeInexact() string {
 func (r Result) describeFewSeeds(seeds int) string {
 	stopped := func(s Searchable) bool {
 		// Coverage.Hardly counts the under-explored tests.
-		return s.Runs >= seeds && !s.Orders.cannotCountAsSearched() && Result{Tests: []Searchable{s}}.Coverage().Hardly > 0
+		return s.Runs >= seeds && !s.Orders.cannotCountAsSearched() &&
+			Result{Tests: []Searchable{s}}.Coverage().Hardly > 0
 	}
 	if seeds >= enoughRuns || !slices.ContainsFunc(r.Tests, stopped) {
 		return ""

@@ -24,7 +24,7 @@ type roster struct {
 	env   *env
 	build *Build
 
-	selected         map[string][]string        // the top-level tests of all shards, by package, in the order of the source
+	selected         map[string][]string        // the top-level tests of all shards, by package, in source order
 	tests            map[string]run.Test        // the tests that can be searched, by scenario
 	baselineOf       map[string]run.Baseline    // the baselines of the tests that can be searched
 	orders           map[string]Orders          // how far the enumeration of each test's interleavings has come
@@ -157,8 +157,9 @@ func (r *roster) admit(examined []*candidate) (searched []Searched) {
 			r.admitWithoutRuns(test)
 			continue
 		}
-		searched = append(searched,
-			Searched{test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.isSubtest, b.Found != nil, c.suspected})
+		searched = append(searched, Searched{
+			test, b.Took, b.Alone, c.before, r.orders[name], b.Notes, c.isSubtest, b.Found != nil, c.suspected,
+		})
 	}
 	return searched
 }

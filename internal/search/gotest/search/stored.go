@@ -39,7 +39,8 @@ func (p *replayer) replayGenerated(packages []gotest.Package, own, selected []ru
 		accepted, _ := gotest.ReadAccepted(folder)
 		all = slices.DeleteFunc(all, func(k findings.Kept) bool {
 			_, name, _ := TestOf(k.File.Scenario)
-			return !p.env.needsOwnBuild(selected, k) || len(gotest.Select(p.env.Pattern, []string{rootTest(name)})) == 0 ||
+			return !p.env.needsOwnBuild(selected, k) ||
+				len(gotest.Select(p.env.Pattern, []string{rootTest(name)})) == 0 ||
 				gotest.Skips(p.env.Without, rootTest(name)) // Without is the value of -skip.
 		})
 		for _, k := range acceptedFirst(all, accepted) {
@@ -85,7 +86,8 @@ func (p *replayer) replayIn(e *Engine, noun string, kept findings.Kept, accepted
 	if len(own.unaccepted) > 0 { // The accepted file now shows another failure, which no search will report.
 		own.replayOne(test, scenario, kept, "")
 	}
-	p.known, p.asideRuns, p.notReplayed = own.known, p.asideRuns.Plus(own.asideRuns), p.notReplayed.Plus(own.notReplayed)
+	p.known = own.known
+	p.asideRuns, p.notReplayed = p.asideRuns.Plus(own.asideRuns), p.notReplayed.Plus(own.notReplayed)
 	p.unreproduced, p.unwritten = append(p.unreproduced, own.unreproduced...), append(p.unwritten, own.unwritten...)
 	p.env.problems, e.env.problems = append(p.env.problems, e.env.problems...), nil
 }

@@ -42,7 +42,6 @@ func (r *roster) checkTestdata(untouched []gotest.Package) {
 // brokenReader returns a test of a package that lists the folder testdata, and that passed without delays before the
 // failure files were written but fails now. It returns "" if there is none.
 func (r *roster) brokenReader(p gotest.Package) (scenario string) {
-	// examined has the baseline of each test.
 	for _, name := range slices.Sorted(maps.Keys(r.baselineOf)) {
 		test, b := r.tests[name], r.baselineOf[name]
 		if test.Package.Path != p.Path || !b.ListsTestdata || b.Found != nil {

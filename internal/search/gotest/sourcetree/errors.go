@@ -21,7 +21,7 @@ type RefusedError struct {
 	Writer
 	path        string // as the user knows it
 	child       string // the child process that has written, if any; see writes.Record
-	privateKind mode   // the kind of private folder (copy of the repository, or home folder) meant to stand in for the path
+	privateKind mode   // the kind of private folder (repository copy or home folder) meant to stand in for the path
 	noCopy      error  // why the run did not get that private folder
 }
 

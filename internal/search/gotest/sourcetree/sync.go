@@ -188,7 +188,8 @@ func (s *syncer) copyLink(path string) error {
 		direct = filepath.Join(filepath.Dir(path), target)
 	}
 	resolved := withoutLinks(direct)
-	staysInside, endsInside := isBelowAny(direct, s.repository.copiedFolders), isBelowAny(resolved, s.repository.copiedFolders)
+	staysInside := isBelowAny(direct, s.repository.copiedFolders)
+	endsInside := isBelowAny(resolved, s.repository.copiedFolders)
 	if endsInside && (filepath.IsAbs(target) || !staysInside) {
 		target = s.pathOf(resolved)
 	}

@@ -147,7 +147,7 @@ func (w *writer) guessedConstructor() (constructor, error) {
 		if lack != nil && !f.Exported() { // An unexported constructor may omit what the exported one adds.
 			continue
 		}
-		// The test must be inside the package to call an unexported function. callOf sets w.missing to the first
+		// The test must be inside the package to call an unexported function. callOf sets w.missingType to the first
 		// parameter type for which it finds no value.
 		w.inPackage, w.missingType = w.inPackage || !f.Exported(), ""
 		switch c, ok := w.callOf(f, t); {

@@ -27,7 +27,8 @@ func (p *Package) Doubt(t Test, f Failure) account.Reason {
 	calls := t.methodsOf(t.racingCalls(f.Program, f.Accesses))
 	isConcurrent := len(f.Program.Beside) > 1
 	isDoubtful := func(m method) bool {
-		return m.misuseReason != "" && (m.misuseReason != account.Aliased || slices.ContainsFunc(f.Accesses, Access.isInTest))
+		return m.misuseReason != "" &&
+			(m.misuseReason != account.Aliased || slices.ContainsFunc(f.Accesses, Access.isInTest))
 	}
 	if at := slices.IndexFunc(calls, isDoubtful); at >= 0 && isConcurrent {
 		return calls[at].misuseReason

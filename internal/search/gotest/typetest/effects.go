@@ -346,7 +346,7 @@ func isInstanceOf(t types.Type, name *types.TypeName) bool {
 	return named != nil && named.Obj() == name
 }
 
-// maxCallDepth is how many levels of calls yields and returns follow.
+// maxCallDepth is how many levels of calls mayYieldType and mayReturn follow.
 const maxCallDepth = 4
 
 // mayYieldType reports whether the first value of an expression may have the named type, directly or behind an

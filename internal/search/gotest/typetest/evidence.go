@@ -125,7 +125,8 @@ func (s *subject) promise() promise {
 	switch {
 	case s.isPackage():
 		return implied
-	case allowsConcurrentUse(doc) && len(s.methods) > 0, isTested && !isDenied, every(methods, method.isHandler) && !isDenied:
+	case allowsConcurrentUse(doc) && len(s.methods) > 0, isTested && !isDenied,
+		every(methods, method.isHandler) && !isDenied:
 		return stated
 	case synchronized == 0, !s.isExposed() && !isTested:
 		return noPromise

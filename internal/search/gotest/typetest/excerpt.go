@@ -259,7 +259,7 @@ func (x *excerpt) add(statement string) { x.statements = append(x.statements, st
 const checkError = "\nif err != nil {\nt.Fatal(err)\n}"
 
 // declaration returns the statement that declares a variable of a test. The variable may be one of several results of a
-// call: v.of is their number, and v.index its position.
+// call: v.resultCount is their number, and v.index its position.
 func (x *excerpt) declaration(v *variable) string {
 	if v.value == nil {
 		return fmt.Sprintf("var %s %s", v.object.Name(), x.name(v.object.Type()))

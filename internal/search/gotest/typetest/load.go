@@ -43,7 +43,7 @@ type Package struct {
 	texts             map[string][]byte // by file name
 	ownFiles, outside []*ast.File       // the package with its own test files, and its external _test package
 	types             *types.Package
-	info              *types.Info // type information for the files in inside and outside
+	info              *types.Info // type information for the files in ownFiles and outside
 	importer          *importer
 	functions         []*ast.FuncDecl // the functions with a body, in the order of the source
 	declarations      map[types.Object]*ast.FuncDecl

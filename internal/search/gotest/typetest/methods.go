@@ -109,7 +109,8 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 	hasExported, tested := slices.ContainsFunc(all, (*types.Func).Exported), s.usage.callsOn(s.Package, t.Obj())
 	for _, f := range all {
 		m := method{Func: f, effects: s.effectsOf(s.bodiesOf(f)...), doc: s.docOfMethod(f)}
-		m.inTests = slices.DeleteFunc(slices.Clone(tested), func(c testCall) bool { return c.method.Name() != f.Name() })
+		m.inTests = slices.DeleteFunc(slices.Clone(tested),
+			func(c testCall) bool { return c.method.Name() != f.Name() })
 		isCallable := f.Exported() || !hasExported && !t.Obj().Exported()
 		if isCallable && !s.isInTest(f.Pos()) {
 			methods = append(methods, m)
@@ -123,7 +124,8 @@ func (s *subject) methodsOf(t *types.Named) (methods []method) {
 		methods[i].role = s.roleOf(m, methods)
 		// A result that depends on a field which some method changes only temporarily varies with the schedule. m.tests
 		// are the fields that m checks to return early, and m.touches all the fields that it uses.
-		if m.Signature().Results().Len() > 0 && m.tests.intersects(undone) || m.isObserver() && m.touches.intersects(undone) {
+		if m.Signature().Results().Len() > 0 && m.tests.intersects(undone) ||
+			m.isObserver() && m.touches.intersects(undone) {
 			methods[i].actions |= resultVaries
 		}
 	}

@@ -204,7 +204,8 @@ func (p *Package) draft(name string) (Test, error) {
 	}
 	s.isDraft = true
 	first, size := utf8.DecodeRuneInString(s.object.Name())
-	for i, test := range s.generateTests(fmt.Sprintf("Test%c%sOperations", unicode.ToUpper(first), s.object.Name()[size:])) {
+	testName := fmt.Sprintf("Test%c%sOperations", unicode.ToUpper(first), s.object.Name()[size:])
+	for i, test := range s.generateTests(testName) {
 		if configurationName(typeName, i) == name {
 			return test, test.Problem
 		}

@@ -23,7 +23,7 @@ type usage struct {
 type variable struct {
 	object types.Object
 	value  ast.Expr // the first value that the variable gets; nil for the zero value
-	// index is the variable's position among the results of value, and of is the number of these results.
+	// index is the variable's position among the results of value, and resultCount is the number of these results.
 	index, resultCount int
 	following          []ast.Stmt // the statements after the declaration, in the same block
 }

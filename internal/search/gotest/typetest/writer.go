@@ -104,8 +104,8 @@ func (w *writer) checkedTest(name string, c constructor) (test Test) {
 }
 
 // remarks returns the "EDIT:" comments of a generated test, which ask the user to check its doubtful guesses. promise
-// is the strength of the evidence that the type is meant for concurrent use, and a method's doubt says why concurrent
-// calls of it may not be allowed.
+// is the strength of the evidence that the type is meant for concurrent use, and a method's misuseReason says why
+// concurrent calls of it may not be allowed.
 func (t Test) remarks() (lines string) {
 	if t.promise > noPromise && t.promise < implied {
 		lines = unpromisedRemark
@@ -285,7 +285,7 @@ func (w *writer) operations(test *Test, c constructor, learns bool) string {
 			test.handles = append(test.handles, namedOf(o.receiver).Obj())
 		}
 		// Results are not comparable if a method synchronizes with several parts in turn (sweeps), depends on the
-		// scheduler by design (varies), or returns a channel that the test drains.
+		// scheduler by design (resultVaries), or returns a channel that the test drains.
 		test.ComparesResults = test.ComparesResults && !o.does(sweeps|resultVaries) && !isActive(o) &&
 			!o.showsClock() && !o.isDrained()
 	}

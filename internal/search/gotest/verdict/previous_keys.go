@@ -65,7 +65,8 @@ func (s Stored) agrees(identify func(gotest.Package, *explore.Failure) Identity,
 	if s.OnlyFirstLines || s.Guessed {
 		stored.Phrases = now.Phrases
 	}
-	if listsOperations(s.Failure) && stored.Form == "" { // Early versions of ops.Check did not name the leftover goroutines.
+	// Early versions of ops.Check did not name the leftover goroutines.
+	if listsOperations(s.Failure) && stored.Form == "" {
 		stored.Form = now.Form
 	}
 	return stored.Agrees(now) && OperationsOf(f).Include(OperationsOf(s.Failure))

@@ -89,7 +89,8 @@ func TestFailuresOfStoresHaveDifferentKeys(t *testing.T) {
 		"queue/x_test.go:14: the store loses data":      {Verdict: control.StoreLosesData, Lost: []int{3}},
 		"queue/x_test.go:14: the empty store is broken": {Verdict: control.StoreIsBroken, Empty: true},
 	} {
-		v := Of(queuePackage, failing(records.Entry{Kind: records.Store, Text: store.JSON()}, errorAt(14, "words")), Rules{})
+		v := Of(queuePackage,
+			failing(records.Entry{Kind: records.Store, Text: store.JSON()}, errorAt(14, "words")), Rules{})
 		require.Equal(t, key, v.Failure.Key)
 		require.Equal(t, &store, v.Store)
 	}

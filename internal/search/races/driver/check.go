@@ -31,7 +31,7 @@ type groupTest struct {
 
 	// The other fields belong to the latest start of the service.
 	service      *service
-	preparedUser *user         // the simulated client, with its cookies and values, after the steps that prepare all groups
+	preparedUser *user         // the simulated client (cookies and values) after the steps that prepare all groups
 	needs        []string      // the further steps that have prepared the current group
 	user         *user         // the same client after those further steps
 	filled       []load.Target // the group's requests, with their placeholders replaced

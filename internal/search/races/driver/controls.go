@@ -79,9 +79,9 @@ func (t *groupTest) runControl(run equivalence.Run) (v equivalence.Verdict, how 
 // Second, wrong data is no finding if SKIP LOCKED may explain it: a worker that finds a row locked takes the next row,
 // which it takes in no serial order.
 //
-// Third, if the data is right, revise looks for secrets, credentials and successes that more responses have than in any
-// serial order. It leaves out secrets and credentials if a step is a deletion, which may rightly respond with the
-// deleted data.
+// Third, if the data is right, reviseVerdict looks for secrets, credentials and successes that more responses have than
+// in any serial order. It leaves out secrets and credentials if a step is a deletion, which may rightly respond with
+// the deleted data.
 func (t *groupTest) reviseVerdict(
 	run equivalence.Run, v equivalence.Verdict, serial *servicecheck.Serial,
 ) (_ equivalence.Verdict, err error) {

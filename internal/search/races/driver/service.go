@@ -24,7 +24,7 @@ type service struct {
 	// At most one of these is set.
 	postgres      *cluster.Postgres
 	mysql         *cluster.MySQL
-	database      *cluster.Node // the node of postgres or mysql, or the node that stands for SQLite; nil with only Redis
+	database      *cluster.Node // the node of postgres or mysql, or a stand-in node for SQLite; nil with only Redis
 	firstInstance *cluster.Node // the instance that gets the steps of journeys
 	// routes has an entry of load.Target.Resolve for each instance. Requests keep the host of the journey, on which
 	// cookies and redirects depend.

@@ -11,8 +11,8 @@ import (
 )
 
 // Effect is what a statement may do. Its Footprint says how it touches each table. A Footprint may also have three
-// pseudo-tables: everything stands for all tables, unlisted for the tables that the catalog lacks, and server for
-// advisory locks and other state that no transaction guards.
+// pseudo-tables: everything stands for all tables, unlistedTables for the tables that the catalog lacks, and
+// serverState for advisory locks and other state that no transaction guards.
 type Effect struct {
 	Footprint
 	Verb  string // the statement's first word, in lower case

@@ -120,8 +120,8 @@ func (s Step) mayLogIn() bool {
 }
 
 // twinOf returns a group with its second request from a second browser. It has no Login if that request needs no
-// cookie. A step's footprint says what it reads and writes, and whose values it uses. An opaque step writes although no
-// statement shows it.
+// cookie. A step's footprint says what it reads and writes, and whose values it uses. A step with hidesWrite writes
+// although no statement shows it.
 func (p Plan) twinOf(g Group, d depth) Group {
 	j, all := p.journey, p.footprints
 	j.After = nil

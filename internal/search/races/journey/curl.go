@@ -36,7 +36,8 @@ func (s Script) Curl(title string, v Verdict) string {
 	if len(v.AllPlaces) > 0 { // the tables and columns that differ from some serial order
 		fmt.Fprintln(w, "echo", textfmt.ShellQuote("now look at "+strings.Join(v.AllPlaces, ", ")))
 	}
-	head := fmt.Sprintf(curlHead, title, textfmt.ShellQuote(urlOrigin.FindString(s.Steps[0].Request.URL))) + curlFunctions
+	head := fmt.Sprintf(curlHead, title, textfmt.ShellQuote(urlOrigin.FindString(s.Steps[0].Request.URL))) +
+		curlFunctions
 	for _, name := range slices.Sorted(maps.Keys(w.logins)) {
 		if strings.Contains(w.String(), "${"+name+"}") {
 			head += fmt.Sprintf("%s=$(printf %%s %s | base64 | tr -d '\\n')\n", name, w.logins[name])

@@ -20,7 +20,7 @@ type footprint struct {
 	logsIn     bool // see Step.mayLogIn
 	// mayWrite is also set for a POST that has only read: it may write in another order, as in write skew.
 	mayWrite   bool
-	hidesWrite bool         // hidesWrite says that the step writes although no statement shows it, as in a stored function.
+	hidesWrite bool         // the step writes although no statement shows it, as in a stored function.
 	uses       map[int]bool // uses has the steps whose values or cookies the step needs, also indirectly.
 	// showsMemory says that the step only reads, and that its response may not come from the databases. fillsCache
 	// says that the step reads less when it is sent again.

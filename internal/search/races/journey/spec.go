@@ -108,7 +108,7 @@ func CutRepetitions(all []Mark, statements []dbwire.Statement) (marks []Mark, _ 
 const (
 	SameSession       = ""               // Both requests have had the user's cookies.
 	WithAnonymous     = "guest"          // The second request has had no cookies.
-	AnonymousIsServed = "guest responds" // like WithAnonymous, and the second request has had its response during the pause
+	AnonymousIsServed = "guest responds" // like WithAnonymous, and the second request got its response during the pause
 )
 
 // FirstStepMark is the index of the mark that ends the first step.

@@ -102,8 +102,8 @@ func (s *Search) HasMore() bool {
 }
 
 // WhyIncomplete returns why there may be further orders. It is empty if all were run. Each constant of the type Bound
-// is one such reason: for example, Background says that background work uses the same data, and Irregular that the same
-// order gives other statements or results.
+// is one such reason: for example, Background says that background work uses the same data, and NotRepeatable that the
+// same order gives other statements or results.
 func (s *Search) WhyIncomplete() Bound {
 	switch {
 	case s.bound != "":

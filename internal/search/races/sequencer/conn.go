@@ -28,7 +28,7 @@ type conn struct {
 
 	decoder       *dbwire.Connection
 	transaction   *dbwire.Transaction   // nil outside of a transaction of SQL
-	lastDividedTx *dbwire.Transaction   // the value of open at the latest call of divide
+	lastDividedTx *dbwire.Transaction   // the value of transaction at the latest call of sendFirstPart
 	tx            footprint.Transaction // the locks and the snapshot of the open transaction
 	awaited       *dbwire.Statement     // the latest statement, until it has its reply
 	poll          *dbwire.Statement     // a periodic statement, which the idle service also sends, until its reply
@@ -238,7 +238,8 @@ func (c *conn) noteReply(f network.Frame) {
 		}
 	}
 	if c.exchange != nil {
-		c.seq.order.forDriver.Conflict = c.seq.order.forDriver.Conflict || c.log != nil && c.log.Database.HasConflict(f.Data)
+		c.seq.order.forDriver.Conflict = c.seq.order.forDriver.Conflict ||
+			c.log != nil && c.log.Database.HasConflict(f.Data)
 		c.seq.order.noteReply(c.exchange, c.awaited == nil, f.At)
 	}
 }

@@ -16,7 +16,8 @@ import (
 func (c *conn) sendFirstPart(f network.Frame, send func(network.Frame), isOnlyStatement bool) {
 	o, x := c.seq.order, c.exchange
 	// The service reads the clock when a request or a transaction begins, and PostgreSQL does so at BEGIN.
-	readsClock := !x.request.began || c.transaction != nil && c.transaction != c.lastDividedTx && len(c.transaction.Statements) > 1
+	readsClock := !x.request.began ||
+		c.transaction != nil && c.transaction != c.lastDividedTx && len(c.transaction.Statements) > 1
 	x.request.began, c.lastDividedTx = true, c.transaction
 	if !readsClock || !isOnlyStatement || x.request != o.running || !c.seq.group.Director.OrdersClock() {
 		send(c.deferCommit(f, send, o.step()))

@@ -37,8 +37,8 @@ func (x *exchange) noteBlocked() footprint.Footprint {
 }
 
 // endOfRetries returns the time by which each statement that is blocked since an earlier step has tried again. It
-// returns 0 if there is no such statement, or if no transaction has released its locks (at o.released) since the
-// current step began (at o.began).
+// returns 0 if there is no such statement, or if no transaction has released its locks (at o.sqliteReleasedAt) since
+// the current step began (at o.began).
 func (o *order) endOfRetries() int64 {
 	if slices.ContainsFunc(o.requests, func(r *request) bool {
 		return slices.ContainsFunc(r.exchanges, func(x *exchange) bool {

@@ -72,8 +72,9 @@ func parseMySQLCatalog(own string, tables, columns, foreignKeys [][]string) mysq
 	columnsOf := map[string][]equivalence.Column{}
 	for _, row := range columns {
 		id := columnID{nameOf(row), row[2]}
-		columnsOf[id.table] = append(columnsOf[id.table],
-			equivalence.Column{Name: id.name, Key: row[3] == "PRI", Sequence: sequences[referencedColumn(references, id)]})
+		columnsOf[id.table] = append(columnsOf[id.table], equivalence.Column{
+			Name: id.name, Key: row[3] == "PRI", Sequence: sequences[referencedColumn(references, id)],
+		})
 	}
 	catalog := mysqlCatalog{sources: map[string]string{}}
 	for _, row := range tables {

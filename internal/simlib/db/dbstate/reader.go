@@ -56,7 +56,7 @@ type Reader struct {
 	// skippedTables has the large tables that no request has changed so far. The first read of a state finds them.
 	skippedTables []string
 	sizesKnown    bool     // the large tables have been identified
-	saves         int      // saves counts the calls of Save. The saved copies live in the session, which must stay open.
+	saves         int      // the number of calls of Save; the copies live in the session, which must stay open
 	called        []string // the fakes of external hosts that have been called; each is reported once
 
 	// The other fields belong to the current cluster.

@@ -82,7 +82,7 @@ func (d *Saved) Restore() error {
 func (r *Reader) copies() string { return fmt.Sprint("windtunnel_saved", r.saves) }
 
 // saveParts copies tables and sequences, and returns a function that restores them. It skips the large tables in
-// r.unread: if a request changes such a table, the whole check restarts.
+// r.skippedTables: if a request changes such a table, the whole check restarts.
 func (r *Reader) saveParts(parts []savedPart) (restore func() error) {
 	d := &savedParts{Reader: r}
 	d.parts = slices.DeleteFunc(parts, func(p savedPart) bool { return slices.Contains(r.skippedTables, p.name) })

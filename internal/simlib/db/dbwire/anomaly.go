@@ -193,7 +193,8 @@ func lostUpdate(t *Transaction, near []*Transaction) Anomaly {
 			continue
 		}
 		for _, other := range near {
-			between := other.Committed && other.Last().Done > reader.snapshotTime(read) && other.Last().Done <= write.Done
+			between := other.Committed && other.Last().Done > reader.snapshotTime(read) &&
+				other.Last().Done <= write.Done
 			overwritten := slices.IndexFunc(other.Statements, func(s *Statement) bool {
 				return s.Rows > 0 && s.Conflicts(write.Access) && overlap(s.Changes, write.Overwrites)
 			})

@@ -27,8 +27,8 @@ func TestRenamingNeverMergesTwoNumbers(t *testing.T) {
 		},
 		"a constant between IDs": {"user|2; a|1; b|3", "user|2; a|101; b|103", "user|2; a|1; b|2", Equal},
 	} {
-		// The IDs come from an ordinary sequence, or from a Recycled one, which may hand out the ID of a deleted row
-		// again.
+		// The IDs come from an ordinary sequence, or from a source with RowIDSuffix, which may hand out the ID of a
+		// deleted row again.
 		for _, source := range []string{"t_id_seq", "t" + RowIDSuffix} {
 			// drawing returns a run that draws four IDs after from, and leaves the given rows in the empty table t.
 			drawing := func(from int64, rows string) Run {

@@ -106,8 +106,8 @@ func TestARowThatIsPickedAtRandomIsNoFinding(t *testing.T) {
 // count. Any other difference between the starting states stops the check with UnequalStarts.
 func TestAStoredCredentialDoesNotStopTheCheck(t *testing.T) {
 	for format, want := range map[string]Finding{
-		"/confirm?token=eyJub25jZSI6%dIn0=--5f": NoSerialOrder, "c2lnbmVkOjE3NzMxO%d": NoSerialOrder, "K7-%dQ2X": NoSerialOrder,
-		"plan%d": UnequalStarts, "10000%d": UnequalStarts,
+		"/confirm?token=eyJub25jZSI6%dIn0=--5f": NoSerialOrder, "c2lnbmVkOjE3NzMxO%d": NoSerialOrder,
+		"K7-%dQ2X": NoSerialOrder, "plan%d": UnequalStarts, "10000%d": UnequalStarts,
 	} {
 		run := func(n int, count string) Run {
 			stored := "link|" + fmt.Sprintf(format, n)

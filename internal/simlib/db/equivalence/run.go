@@ -255,8 +255,8 @@ func (r Run) drew(sequence string, value int64) bool {
 	return from < value && value <= to || to <= value && value < from
 }
 
-// mayHaveDrawn is like drew, but accepts any positive value of a Recycled sequence, which may reuse the ID of a deleted
-// row. Call it only for the ID of a new row.
+// mayHaveDrawn is like drew, but accepts any positive value of a sequence whose name ends in RowIDSuffix, which may
+// reuse the ID of a deleted row. Call it only for the ID of a new row.
 func (r Run) mayHaveDrawn(sequence string, value int64) bool {
 	return r.drew(sequence, value) || value > 0 && strings.HasSuffix(sequence, RowIDSuffix)
 }

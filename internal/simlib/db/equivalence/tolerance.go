@@ -164,8 +164,8 @@ func (r *Reference) learnLooseTimes(repeated *Run) {
 }
 
 // matchesWithLateTimes tries to explain a run that differs from a serial order in times that are a few seconds apart.
-// It repeats the order without waiting for background work (Prompt), which shows whether the requests have written
-// these times at all.
+// It repeats the order without waiting for background work (WithoutWaiting), which shows whether the requests have
+// written these times at all.
 func (c *Check) matchesWithLateTimes(run Run, s *serialOrder) bool {
 	const repetitions = 2
 	if s.prompted || !s.Compare(run).hasCloseTimes {

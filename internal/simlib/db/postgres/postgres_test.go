@@ -14,7 +14,7 @@ import (
 )
 
 // These functions encode messages of PostgreSQL's wire protocol and their fields. short and long are integers of 16 and
-// 32 bits, and complete is a CommandComplete message.
+// 32 bits, and commandComplete is a CommandComplete message.
 func message(kind byte, body string) string { return string(appendSized([]byte{kind}, body)) }
 func short(n int) string                    { return string(binary.BigEndian.AppendUint16(nil, uint16(n))) }
 func long(n int) string                     { return string(binary.BigEndian.AppendUint32(nil, uint32(n))) }

@@ -151,7 +151,7 @@ func pairedPlans(p Plan, requests int, watches bool) (plans []Plan, index int) {
 	if p.Watch {
 		p.Order, p.Number = slices.Sorted(slices.Values(p.Order)), len(kinds)
 	}
-	// A Prompt run reads the data without waiting for background work.
+	// A WithoutWaiting run reads the data without waiting for background work.
 	if p.Number > len(kinds) || p.Number == 0 && p.Latency > 0 || p.Kind == equivalence.WithoutWaiting {
 		return []Plan{p}, 0
 	}

@@ -88,12 +88,12 @@ const (
 	SharedNetwork     Control = "in the machine's network"
 
 	Sequentially     Control = "one call after the other"
-	TimingCalls      Control = "timing each call" // Stands means that a call takes time.
+	TimingCalls      Control = "timing each call" // StillFails means that a call takes time.
 	WithMoreSteps    Control = "with more steps"
 	WithoutObservers Control = "without observers"
 	ClosingFirst     Control = "closing first"
 	WithoutClosing   Control = "without closing"
-	WithoutRepeats   Control = "without repeated calls" // Stands means that only concurrent calls fail then.
+	WithoutRepeats   Control = "without repeated calls" // StillFails means that only concurrent calls fail then.
 )
 
 // An Outcome is how a control run has ended.
@@ -106,7 +106,7 @@ const (
 	Unclear                   // The control run has no result.
 )
 
-// GoneIf returns Gone or Stands.
+// GoneIf returns Gone or StillFails.
 func GoneIf(isGone bool) Outcome {
 	if isGone {
 		return Gone

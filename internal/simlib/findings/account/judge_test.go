@@ -48,7 +48,9 @@ func TestNoFactsExcuseAFailureWithoutAControlRun(t *testing.T) {
 		asked, hasPassed := map[Control]bool{}, false
 		reason := Decide(facts, func(c Control) Outcome {
 			require.False(t, asked[c], "%s is made twice", c)
-			outcome := rapid.SampledFrom([]Outcome{StillFails, StillFails, StillFails, StillFails, Gone, Unclear}).Draw(t, string(c))
+			outcome := rapid.SampledFrom([]Outcome{
+				StillFails, StillFails, StillFails, StillFails, Gone, Unclear,
+			}).Draw(t, string(c))
 			asked[c], hasPassed = true, hasPassed || outcome == Gone
 			return outcome
 		})

@@ -118,8 +118,8 @@ func table() []row {
 
 		{NoResult, Doubtful, "The output names the error."},
 		{TimedOut, Doubtful, "The run was stopped, and nothing shows that it would have ended."},
-		{NotEndedInTime, Doubtful, "No run of the test has ended within the ten minutes of a search without `--for`. Look " +
-			"for an endless loop, use `--skip`, or choose the time with `--for`."},
+		{NotEndedInTime, Doubtful, "No run of the test has ended within the ten minutes of a search without " +
+			"`--for`. Look for an endless loop, use `--skip`, or choose the time with `--for`."},
 		{NotRepeated, Doubtful, "The failure depends on more than the schedule, such as a file. Try `--parallel 1`."},
 		{Unconfirmed, Doubtful, "Its control run has not ended, or was not made, as for a service that crashes " +
 			"on a variant of a request."},
