@@ -200,7 +200,7 @@ func into[T any](m *Model, f *follower, list *[]*clientReceipt[T]) func(T) {
 func (j *job) statuses(yield func(clientReceipt[*protocol.JobStatus]) bool) {
 	for _, f := range j.followers {
 		for i := range f.statuses {
-			s := &f.statuses[i]
+			s := f.statuses[i]
 			if !yield(clientReceipt[*protocol.JobStatus]{&s.value, s.at, s.arrivedIn}) {
 				return
 			}
@@ -228,7 +228,7 @@ func (j *job) finalStatus() clientReceipt[*protocol.JobStatus] {
 func (j *job) results() (all []clientReceipt[*protocol.JobResult]) {
 	for _, f := range j.followers {
 		for i := range f.results {
-			r := &f.results[i]
+			r := f.results[i]
 			all = append(all, clientReceipt[*protocol.JobResult]{&r.value, r.at, r.arrivedIn})
 		}
 	}
