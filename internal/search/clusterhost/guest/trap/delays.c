@@ -44,7 +44,7 @@ EXPORTED int pthread_mutex_lock(pthread_mutex_t *mutex) {
 	enum { MAX_LOCKS_IN_A_ROW = 50000 };
 	static int (*lock)(pthread_mutex_t *);
 	if (!lock) lock = dlsym(RTLD_NEXT, "pthread_mutex_lock");
-	if (self && world->delayed_calls == LOCKS) make_caught_call(SYS_lock_mutex);
+	if (self && world->delayed_calls == LOCK_OPERATIONS) make_caught_call(SYS_lock_mutex);
 	if (self && ++locks_in_a_row > MAX_LOCKS_IN_A_ROW) make_caught_call(SYS_sched_yield);
 	return lock(mutex);
 }

@@ -66,7 +66,7 @@ void record_from_file(const struct shown_file *file, int fd, uint64_t offset, ui
 
 static void lose_power(void) {
 	disk->cut = 1;
-	world->tasks[0].state = FREE;
+	world->tasks[0].state = TASK_UNUSED;
 	KERNEL(kill, 0, SIGKILL);
 }
 

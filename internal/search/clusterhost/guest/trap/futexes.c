@@ -13,7 +13,7 @@ static uint64_t key_of(uint64_t address, bool private) {
 }
 
 static bool waits_for(const struct task *t, uint64_t key, bool private, uint32_t bits) {
-	return t->object == key && t->futex_bits & bits && (!private || t->pid == self->pid);
+	return t->waits_for == key && t->futex_bits & bits && (!private || t->pid == self->pid);
 }
 
 // wake_futex wakes up to count waiters, and returns their number. For a shared futex it wakes all waiters with the key,
@@ -35,7 +35,7 @@ static long requeue_futex(const struct call *c, bool private) {
 	long done = count > 0 ? wake_futex(c->a[0], private, count, FUTEX_BITSET_MATCH_ANY) : 0;
 	EACH_TASK(t) {
 		if (!waits_for(t, key_of(c->a[0], private), private, FUTEX_BITSET_MATCH_ANY) || movable-- <= 0) continue;
-		t->object = key_of(c->a[4], private);
+		t->waits_for = key_of(c->a[4], private);
 		done++;
 	}
 	return done;
@@ -44,7 +44,7 @@ static long requeue_futex(const struct call *c, bool private) {
 static long wait_for_futex(struct call *c, bool private, int64_t deadline, uint32_t bits) {
 	if (!bits) return -EINVAL;
 	if (*(uint32_t *)c->a[0] != (uint32_t)c->a[2]) return -EAGAIN;
-	self->object = key_of(c->a[0], private);
+	self->waits_for = key_of(c->a[0], private);
 	self->futex_bits = bits;
 	long result = 0;
 	while (self->futex_bits && !result) {
@@ -52,7 +52,7 @@ static long wait_for_futex(struct call *c, bool private, int64_t deadline, uint3
 			result = -ETIMEDOUT;
 			break;
 		}
-		park(deadline, self->object);
+		park(deadline, self->waits_for);
 		// interruption returns 0 unless a signal has interrupted the wait.
 		if (self->futex_bits) result = interruption(c, deadline == NEVER);
 	}

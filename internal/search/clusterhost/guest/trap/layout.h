@@ -51,10 +51,10 @@ struct socket {
 	uint32_t taken;
 	uint32_t in_flight;
 	uint32_t edges[3];
-	struct endpoint own;
+	struct endpoint local_end;
 	struct endpoint peer;
 	int32_t options[40];
-	int64_t patience[2];
+	int64_t io_timeouts[2];
 	uint64_t waiters[16];
 };
 _Static_assert(sizeof(struct socket) == 416, "as in Go");
@@ -102,7 +102,7 @@ struct task {
 	int64_t deadline;
 	int64_t alarm;
 	int64_t alarm_interval;
-	uint64_t object;
+	uint64_t waits_for;
 	uint32_t futex_bits;
 	int32_t tid;
 	int32_t group;
@@ -146,7 +146,7 @@ struct world {
 _Static_assert(sizeof(struct world) == 540255544, "as in Go");
 
 enum task_state {
-	FREE = 0,
+	TASK_UNUSED = 0,
 	READY = 1,
 	WAITING = 2,
 };
@@ -163,7 +163,7 @@ enum call_class {
 	READS = 1,
 	WRITES = 2,
 	FILE_OPERATIONS = 3,
-	LOCKS = 4,
+	LOCK_OPERATIONS = 4,
 	CALL_CLASSES = 5,
 };
 

@@ -115,7 +115,7 @@ static long set_number(struct socket *s, int index, int value) {
 	if (!o->maximum) value = value != 0;
 	else if (value < o->minimum || value > o->maximum) return -EINVAL;
 	// A bound socket cannot change this. With released_port, it only still shows the port of an ended connection.
-	if (index == ONLY_IPV6 && s->own.port && !s->released_port) return -EINVAL;
+	if (index == ONLY_IPV6 && s->local_end.port && !s->released_port) return -EINVAL;
 	if (index == SEND_BUFFER) value = buffer_size(value, MIN_SEND_BUFFER);
 	if (index == RECEIVE_BUFFER) value = buffer_size(value, MIN_RECEIVE_BUFFER);
 	s->options[index] = value;
@@ -125,8 +125,8 @@ static long set_number(struct socket *s, int index, int value) {
 long set_option(struct socket *s, int level, int name, const void *value, socklen_t size) {
 	if (lacks_level(s, level)) return -ENOPROTOOPT;
 	if (!value) return size ? -EFAULT : -EINVAL;
-	if (level == SOL_SOCKET && name == SO_RCVTIMEO) return read_patience(value, size, &s->patience[READING]);
-	if (level == SOL_SOCKET && name == SO_SNDTIMEO) return read_patience(value, size, &s->patience[WRITING]);
+	if (level == SOL_SOCKET && name == SO_RCVTIMEO) return read_patience(value, size, &s->io_timeouts[READING]);
+	if (level == SOL_SOCKET && name == SO_SNDTIMEO) return read_patience(value, size, &s->io_timeouts[WRITING]);
 	if (level == SOL_SOCKET && name == SO_LINGER) return set_linger(s, value, size);
 	if (level == IPPROTO_TCP && name == TCP_CONGESTION) return 0;
 	int index = find_option(level, name);
@@ -180,7 +180,7 @@ static long get_property(struct socket *s, int name, void *value, socklen_t *siz
 		return copy_option(value, size, &(struct ucred){0, -1, -1}, sizeof(struct ucred));
 	case SO_RCVTIMEO:
 	case SO_SNDTIMEO:
-		return write_patience(s->patience[name == SO_RCVTIMEO ? READING : WRITING], value, size);
+		return write_patience(s->io_timeouts[name == SO_RCVTIMEO ? READING : WRITING], value, size);
 	}
 	return NOT_MINE;
 }

@@ -34,7 +34,7 @@ static long await_socket(struct socket *s, int64_t deadline) {
 // deadline_of returns when a blocking call times out. A socket's patience is its SO_RCVTIMEO or SO_SNDTIMEO.
 static int64_t deadline_of(int fd, enum direction direction) {
 	int64_t patience = 0;
-	if (socket_of(fd)) patience = socket_of(fd)->patience[direction];
+	if (socket_of(fd)) patience = socket_of(fd)->io_timeouts[direction];
 	else if (descriptor(fd)->kind == UNIX) patience = unix_patience(fd, direction);
 	return patience ? after(patience) : NEVER;
 }

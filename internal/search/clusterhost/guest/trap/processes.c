@@ -69,7 +69,7 @@ long start_task(struct call *c) {
 	struct task *t = new_task();
 	if (!t) return -EAGAIN;
 	long result = c->a[0] & CLONE_THREAD ? start_thread(c, t) : start_process(c, t);
-	if (result < 0) t->state = FREE;
+	if (result < 0) t->state = TASK_UNUSED;
 	if (result <= 0) return result;
 	if (c->a[0] & CLONE_PARENT_SETTID) *(int *)c->a[2] = t->id;
 	return t->id;

@@ -66,7 +66,7 @@ long open_socket(int family, int type, int protocol) {
 	}
 	if (!s) return refuse_call(ENFILE, "more sockets than", MAX_SOCKETS, -1);
 	*s = (struct socket){.protocol = simulated, .is_ipv6 = family == AF_INET6};
-	if (family == AF_INET) s->own = any_ipv4;
+	if (family == AF_INET) s->local_end = any_ipv4;
 	set_default_options(s);
 	long fd = attach_descriptor(s, type & SOCKET_FLAGS);
 	if (fd >= 0) s->serial = ++world->network.last_serial;
@@ -171,7 +171,7 @@ long write_address(const struct socket *s, const struct endpoint *e, void *into,
 
 long bind_socket(struct socket *s, const void *address, socklen_t size) {
 	if (s->protocol == NETLINK) { // no network interface ever changes, so netlink's multicast groups get no messages
-		s->own.port = s->serial;
+		s->local_end.port = s->serial;
 		return 0;
 	}
 	struct request request = {.kind = REQUEST_BIND};

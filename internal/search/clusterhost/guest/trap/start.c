@@ -54,7 +54,7 @@ static void pin(void) {
 static void find_task(int pid) {
 	EACH_TASK(t) {
 		if (t->pid != pid) continue;
-		if (t->is_thread) t->state = FREE;
+		if (t->is_thread) t->state = TASK_UNUSED;
 		else process = self = t;
 	}
 	self->tid = pid;

@@ -48,7 +48,7 @@ _Noreturn void end_thread(int code) {
 		while (has_other_threads()) park(NEVER, AWAITS_CHILDREN);
 		KERNEL(exit_group, code);
 	}
-	if (process->object == AWAITS_CHILDREN) process->state = READY;
-	self->state = FREE;
+	if (process->waits_for == AWAITS_CHILDREN) process->state = READY;
+	self->state = TASK_UNUSED;
 	end_turn_and_exit();
 }

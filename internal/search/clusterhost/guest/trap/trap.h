@@ -53,7 +53,7 @@ extern THREAD_LOCAL struct task *self; // the task of the current thread
 // EACH_TASK is a loop over the tasks that exist.
 #define EACH_TASK(t) \
 	for (struct task *t = world->tasks; t < world->tasks + world->used_tasks; t++) \
-		if (t->state == FREE) {} else
+		if (t->state == TASK_UNUSED) {} else
 
 // ---- amd64.c and arm64.c have all that depends on the processor.
 

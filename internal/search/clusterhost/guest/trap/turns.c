@@ -12,7 +12,7 @@ THREAD_LOCAL struct task *self;
 // world is the memory that the guest shares with the host.
 struct task *new_task(void) {
 	int i = 0;
-	while (i < MAX_TASKS && world->tasks[i].state != FREE) i++;
+	while (i < MAX_TASKS && world->tasks[i].state != TASK_UNUSED) i++;
 	if (i == MAX_TASKS) {
 		refuse_call(EAGAIN, "more threads and processes than", MAX_TASKS, -1);
 		return NULL;
@@ -50,7 +50,7 @@ static struct task *successor(void) {
 // wake_waiters makes the tasks that wait for object ready: in all processes if everywhere is set, or else in this one.
 static void wake_waiters(uint64_t object, bool everywhere) {
 	EACH_TASK(t) {
-		if (t->object == object && (everywhere || t->pid == self->pid)) t->state = READY;
+		if (t->waits_for == object && (everywhere || t->pid == self->pid)) t->state = READY;
 	}
 }
 
@@ -74,7 +74,7 @@ void park(int64_t deadline, uint64_t object) {
 	world->trace = (world->trace ^ (world->trace >> 32) ^ self->id ^ ((uint64_t)world->now << 24)) * FNV_PRIME;
 	calls_in_turn = 0;
 	self->deadline = deadline;
-	self->object = object;
+	self->waits_for = object;
 	self->state = WAITING;
 	struct task *next = successor();
 	__atomic_store_n(&self->turn, 0, __ATOMIC_RELEASE);
