@@ -102,7 +102,8 @@ static long control_interest(uint32_t epoll, int operation, int fd, const struct
 
 static void wake_epoll(uint32_t epoll) {
 	EACH_TASK(t) {
-		if (t->waits_for == AWAITS_DESCRIPTORS && world->network.tasks[t - world->tasks].epoll == epoll) t->state = READY;
+		if (t->waits_for == AWAITS_DESCRIPTORS && world->network.tasks[t - world->tasks].epoll == epoll)
+			t->state = READY;
 	}
 }
 
