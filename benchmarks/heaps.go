@@ -9,9 +9,9 @@ import (
 // entry is an element of the heaps that this file compares. It has the same size and ordering as a timer of the
 // simulator's scheduler.
 type entry struct {
-	due   time.Duration // breaks ties
-	order uint64
-	gen   uint32 // with owner, only there for the size
+	due   time.Duration // when the entry is due
+	order uint64        // breaks ties between entries that are due at the same time
+	gen   uint32        // gen and owner are unused, and only give the entry its size
 	owner *int
 }
 

@@ -21,10 +21,11 @@ type fakeManager struct {
 	opened  chan string   // the job whose attempts the gate opened
 	durable chan struct{} // gets a value for each relay whose entries are all durable
 
-	windows  stats.Config
-	reports  []protocol.Report
-	relays   uint64                  // the number of relays sent so far
-	reported uint64                  // durable entries short of a whole relay; only the receiving task uses it
+	windows stats.Config
+	reports []protocol.Report
+	relays  uint64 // the number of relays sent so far
+	// Durable entries that do not yet add up to a whole relay; only the receiving task uses it.
+	reported uint64
 	through  map[stats.Stream]uint64 // the number of the last durable entry of each stream
 }
 

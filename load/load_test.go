@@ -217,7 +217,7 @@ func TestRequestsAreCountedAsTheServerReceivesThem(t *testing.T) {
 			return nil
 		}},
 		// A function that makes no request and no step counts as one request.
-		"nothing that is known": {ok: 50, function: func(context.Context, *User) error { return nil }},
+		"no request and no step": {ok: 50, function: func(context.Context, *User) error { return nil }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			received.Store(0)

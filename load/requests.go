@@ -103,8 +103,10 @@ func (r *requests) redirectedBy(response *http.Response) *exchange {
 	return r.open[i]
 }
 
-// answered notes how a request has ended. Here and below, itinerary.EndLike copies the outcome of its second argument
-// to its first. With true, the first has sent another request, and so cannot count as not sent.
+// answered notes how a request has ended.
+//
+// Here and below, itinerary.EndLike(to, from, hasSent) copies the outcome of one sample to another. hasSent says that
+// some request of the sample to was already sent, so that its outcome cannot be "not sent".
 func (r *requests) answered(e *exchange, answer *loadhttp.Answer, response *http.Response) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

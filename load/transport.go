@@ -17,9 +17,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// roundTripper is the http.RoundTripper that is bound to one iteration. It sends and checks each request with the
-// client that job files use, and abandons the request when the iteration ends. That includes requests without the
-// iteration's context, as from HTTP.Get.
+// roundTripper is the http.RoundTripper that is bound to one iteration, which is one call of the load test's Go
+// function. It sends and checks each request with the client that job files use, and abandons the request when the
+// iteration ends. That includes requests without the iteration's context, as from HTTP.Get.
 type roundTripper struct {
 	iteration context.Context
 	settings  settings
@@ -28,7 +28,7 @@ type roundTripper struct {
 	requests  *requests
 }
 
-// newClient returns a User.HTTP.
+// newClient returns the HTTP client that the function finds in the field User.HTTP.
 func (b *roundTripper) newClient(jar http.CookieJar) *http.Client {
 	return &http.Client{Transport: b, Jar: jar, CheckRedirect: func(next *http.Request, via []*http.Request) error {
 		err := b.settings.checkRedirect(next, via)

@@ -77,7 +77,7 @@ type aimer struct {
 
 	openFaults    int  // faults that have not ended
 	unsettled     int  // open faults, plus ended faults after which the cluster is still settling
-	mayLoseWorker bool // a worker may be lost since the cluster last settled
+	mayLoseWorker bool // a fault since the cluster last settled may have taken down a worker
 }
 
 // momentWait is how long a fault waits for its moment. After that, the next applied entry triggers the fault.
@@ -87,6 +87,7 @@ const momentWait = 5 * time.Second
 func (s *Stage) aimFaults(draw func(label string) aimedFault, numbers ...int) {
 	a := &aimer{Stage: s, draw: draw, maxFaults: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
 	begin := a.aimAtMessages
+	// s.generated holds the settings that were drawn for this run.
 	if !s.generated.aimsAtMessages {
 		s.watch(a.observe)
 		begin = func() { a.prepare(firstMoments()) }

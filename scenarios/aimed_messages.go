@@ -20,6 +20,7 @@ func (a *aimer) aimAtMessages() {
 	// seenBy maps each kind of message to the number, from 1, of the latest fault for which it was a candidate.
 	kinds, seenBy := invariant.MessageKinds{}, map[string]int{}
 	oneIn := check.Draw(a.Run, "kinds of messages for each fault", uint32(24), 16, 8)
+	// hinders says whether messages are also lost or delayed while the cluster recovers from a fault.
 	hinders := check.Draw(a.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)
 	a.isDue = false // isDue is set while a fault is about to begin
 	a.World.AddRule("aimed fault", func(p sim.Packet) sim.Verdict {
@@ -81,7 +82,8 @@ func methodOf(kind string) string {
 
 func isLedgerPacket(p sim.Packet) bool { return p.Link.From == topo.Ledger || p.Link.To == topo.Ledger }
 
-// dropOrDelay loses or delays a packet. long has further delays to draw from, after which a worker may count as lost.
+// dropOrDelay loses or delays a packet. long has additional delays to draw from, which are so long that a worker may be
+// considered lost.
 func (a *aimer) dropOrDelay(label string, long []time.Duration) sim.Verdict {
 	const lost = 0
 	delay := check.Draw(a.Run, label, append([]time.Duration{quickTimeout * 4 / 5, lost, lost, quickTimeout * 9 / 5},

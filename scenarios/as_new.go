@@ -22,8 +22,8 @@ const (
 	asNewRetention = 12 * time.Second
 )
 
-// expectAsNew adds a leak check to some runs: after all jobs have expired, no gate, manager or worker (role) may hold
-// more tasks, entries or reservations than at its start.
+// expectAsNew adds a leak check to some runs: after all jobs have expired, no role (a gate, manager or worker) may hold
+// more tasks, slice or map elements, or reservations than at its start.
 func (s *Stage) expectAsNew() {
 	s.generated.submitDelay = time.Second // how long clients wait before their first job
 	// A cluster with several gates is not checked, because a deposed leader keeps the state of its last term.

@@ -152,6 +152,7 @@ func cancelDispatching() *Scenario {
 					s.cancelAfter(env, c, s.job("j-"+oneBased(n), 30, time.Minute),
 						time.Duration(after)*time.Millisecond)
 				}
+				// fullOrReduced returns the second value in most runs, to keep them cheap, and otherwise the first.
 				last := s.job("last", 30, fullOrReduced(s, time.Second, 200*time.Millisecond))
 				s.runTogether(env, c, []protocol.JobSpec{last})
 				s.waitUntilLoadStops(env) // waits long enough to notice load that should have stopped

@@ -58,7 +58,7 @@ func deadlinePasses() *Scenario {
 			"the job ends TIMEOUT or PARTIAL and names the datacenters that did not finish",
 		Shape: Shape{
 			Datacenters: 2, Workers: 2, Clients: 1, Cores: 2,
-			Engines: []Engine{{"hangs", load.Script{HangAt: 5}}},
+			Engines: []Engine{{"hangs", load.Script{HangAt: 5}}}, // This load engine hangs at the fifth arrival.
 		},
 		Invariants: []string{
 			invariant.Liveness, invariant.AsSubmitted, invariant.Conservation, invariant.TerminalState,

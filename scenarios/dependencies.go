@@ -15,6 +15,9 @@ import (
 const dependencyFamily = "dependencies and context passing between workflows"
 
 // dependencies returns the scenarios of workflows that depend on other workflows.
+//
+// In a Scenario, Line is the description, Aim narrows the targets of faults, and Sometimes lists the coverage states
+// that some run must reach. A context has the values that workflows provide to their dependents.
 func dependencies() []*Scenario {
 	return []*Scenario{dependentWorkflows(), dependentLacksDatacenter()}
 }

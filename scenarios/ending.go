@@ -120,8 +120,8 @@ func (s *Stage) probe(env core.Env) {
 	s.sleep(env, time.Second/2) // lets the session's callbacks run
 }
 
-// zeroAfterFaults wraps a manager's Config.ExtraFill, the fill of an external resource that adds to backpressure, so
-// that it returns 0 once the faults have ended.
+// zeroAfterFaults wraps a manager's Config.ExtraFill so that it returns 0 once the faults have ended. That function
+// reports how full an external resource is, which adds to the manager's backpressure.
 func (s *Stage) zeroAfterFaults(fill func() float64) func() float64 {
 	if fill == nil {
 		return nil

@@ -62,6 +62,7 @@ func TestAClusterThatDoesNotSettleSaysWhy(t *testing.T) {
 	})
 }
 
+// After its faults, a scenario submits a probe job to check that the cluster still works.
 func TestTheProbeJobMustComplete(t *testing.T) {
 	mustFail(t, keyAsNew, "is FAILED", func(s *Stage, env core.Env, _ *client.Client, _ string) {
 		s.sleep(env, 10*time.Second)

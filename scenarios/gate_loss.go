@@ -98,6 +98,7 @@ func timesDiffer() *Scenario {
 				if s.World.Node(topo.Manager(dc)).Incarnation()%2 == 0 {
 					shortTimeouts(s, dc, c)
 				} else {
+					// A silent worker is dead after Dead, and its attempts are given up Grace later.
 					c.Dead, c.Grace = 4*time.Second, time.Second
 				}
 			},

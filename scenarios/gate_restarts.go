@@ -61,7 +61,7 @@ func allComplete(specs func(s *Stage) []protocol.JobSpec) func(*Stage) {
 // longWorkerRetention makes a worker keep unacknowledged entries for longer than an outage of the gate lasts.
 func longWorkerRetention(_ *Stage, c *worker.Config) { c.Retention = 20 * time.Second }
 
-// patientManager makes a manager keep an ended job for as long as a longWorkerRetention keeps its entries.
+// patientManager makes a manager keep an ended job for as long as a worker keeps its entries with longWorkerRetention.
 func patientManager(_ *Stage, _ int, c *manager.Config) { c.Retention = 20 * time.Second }
 
 // longRetention makes a gate keep ended jobs and their idempotency keys until all clients have reconnected.
@@ -181,7 +181,7 @@ func cancelWithAFullDisk() *Scenario {
 		Aim: func(f *sim.Faults) {
 			targetNodes(f, topo.Gate, topo.Manager(0), topo.Manager(1))
 			f.Intensity = 4
-			f.NoSwarm = false // only in a run without crashes must the load stop at once
+			f.NoSwarm = false // Let some runs leave out the crashes: only then must the load stop at once.
 		},
 		needsDetails: fullPace, // the usual windows, rates and heartbeats, which other scenarios slow down to save time
 		Invariants: []string{

@@ -42,6 +42,7 @@ const (
 func generatedCalls() *Scenario {
 	return &Scenario{
 		// InWorld: the scenario runs only in a simulated World. Usual: its runs seldom take rare branches.
+		// splitsAdoptions: in half of the runs, a manager takes over a job with one message for each workflow.
 		ID: "generated-calls", InWorld: true, Usual: true, splitsAdoptions: true,
 		needsRealisticNetwork: true,
 		Line: "any blocking call meets a stop, a cancellation or a timeout, and any message, also of the ledger, is " +
@@ -56,10 +57,10 @@ func generatedCalls() *Scenario {
 
 // callsRun is a run of generated-calls. It is the Host of its nodes, so that it can wrap their environments.
 type callsRun struct {
-	*settlingRun
-	inner      Host   // the Host that really runs the nodes
-	refused    string // the node whose running task has just found a queue full
-	callFaults int    // the number of faults injected at calls so far
+	*settlingRun        // runs the jobs, and checks that the cluster settles as it would without faults
+	inner        Host   // the Host that really runs the nodes
+	refused      string // the node whose running task has just found a queue full
+	callFaults   int    // the number of faults injected at calls so far
 
 	calls, messages, copies candidates             // for faults at calls, for loss and delay, and for duplication
 	sent                    invariant.MessageKinds // names the kinds of messages, for Duplicates

@@ -34,7 +34,8 @@ type generatedRun struct {
 	submitDelay time.Duration
 	// overloads is the number of active faults that make the managers reject entries.
 	overloads int
-	// moments are additional kinds of facts that may trigger aimed faults, which are timed to hit a chosen event.
+	// moments are additional kinds of facts that may trigger an aimed fault. Such a fault begins at a chosen event, and
+	// not at a fixed time.
 	moments []moment
 	// aimsAtMessages makes messages trigger the aimed faults, instead of facts.
 	aimsAtMessages bool
@@ -143,7 +144,8 @@ func (a *generatedClient) play() {
 		a.Run.Reached("a late worker ran load")
 	}
 	a.waitForJobCleanup(a.env)
-	for a.World.Now() < a.audit.Disturbed || a.activeActions > 0 { // Returning would cut a fault or an action short.
+	// Returning would cut a fault or an action short. Disturbed is the time until which nodes are down.
+	for a.World.Now() < a.audit.Disturbed || a.activeActions > 0 {
 		a.sleep(a.env, time.Second)
 	}
 }

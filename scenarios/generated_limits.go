@@ -81,6 +81,7 @@ func generatedSmallBuffers() *Scenario {
 			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
 			s.shrinkBuffers()
 			s.audit.Model.MeasurePhases()
+			// aimFaults injects 1 or 2 faults, each triggered by an event of the run. The function draws each fault.
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind:  check.Draw(s.Run, label, rejectAll, rejectAll, gateRestart, managerRestart, holdLink),

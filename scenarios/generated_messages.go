@@ -29,9 +29,9 @@ const (
 	quickGateTimeout = 7 * time.Second
 )
 
-// generatedMessages returns the scenario generated-messages. InWorld means that it runs only in simulation, and
-// splitsAdoptions that a manager may adopt a job in several messages. Line is its description, Sometimes has its
-// coverage states, and Vary draws what differs between runs.
+// generatedMessages returns the scenario generated-messages. InWorld means that it runs only in simulation.
+// splitsAdoptions means that a gate may hand a job to a new manager in several messages instead of one. Line is the
+// scenario's description, Sometimes has its coverage states, and Vary draws what differs between runs.
 func generatedMessages() *Scenario {
 	return &Scenario{
 		ID: "generated-messages", InWorld: true, splitsAdoptions: true,

@@ -35,7 +35,8 @@ func generatedSites() *Scenario {
 			"that only costs time, and the cluster is as new afterwards",
 		Shape:      Shape{Datacenters: 1, Workers: 2, Clients: 1},
 		Invariants: []string{invariant.Reference, invariant.StoredFirst, invariant.SameDeadline},
-		// wasAsNew is reached if no role holds more tasks or entries after all jobs have expired than at its start.
+		// Sometimes lists the coverage states that some run must reach. wasAsNew is reached if, after all jobs have
+		// expired, no role holds more tasks or entries than at its start.
 		Sometimes: []string{model.Interrupted, "a manager adopted attempts", "a change was confirmed", wasAsNew},
 		Vary: func(s *Stage) {
 			const ms = time.Millisecond
@@ -158,7 +159,8 @@ func (b *burst) begin(at, after time.Duration, first faultName) {
 		OneIn: check.Draw(b.Run, "sites for each fault", 24, 12, 36),
 		// The scripted engines get no faults, because they stand for the target. The ledger and the election get none
 		// either: if a lease expired, invariants would attribute the facts of a gate's delayed task to its next term.
-		Except:    []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
+		Except: []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
+		// NeverFull lists the functions whose mailboxes cannot be full in production, so their puts are never refused.
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {
 			// aimer.beginFault records that a fault begins, and returns the function that records its end.

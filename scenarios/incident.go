@@ -40,8 +40,9 @@ func FromIncident(name string, data []byte) (*Scenario, error) {
 		return nil, fmt.Errorf("%s: damaged: no gate accepts its job: %w", name, err)
 	}
 	return &Scenario{
-		// The search looks for the symptom that the user saw. A broken core.Rules would end the run before that symptom
-		// shows, and stored failure files would then not replay as recorded.
+		// The search looks for the symptom that the user saw. A violation of core.Rules, the nodes' own run-time
+		// assertions, would end the run before that symptom shows, and stored failure files would then not replay as
+		// recorded.
 		ignoresRules: true,
 
 		// InWorld: the scenario runs only in the simulator. Usual: it takes no rare branches. Line is its description.
@@ -63,7 +64,7 @@ type incidentRun struct {
 	pending    int           // faults that have not begun
 	victims    []string      // the workers that a fault has hit
 	armed      []*armedFault // faults that wait for a node to record a certain fact
-	extraFills []float64     // each active backpressure fault's value for ExtraFill, 0 to 1
+	extraFills []float64     // for each active backpressure fault, how full it reports a resource, 0 to 1
 
 	leaders  map[string]string // managers, by datacenter
 	attempts []latestAttempt
@@ -89,8 +90,8 @@ func (r *incidentRun) attemptOf(stream stats.Stream) *latestAttempt {
 	return nil
 }
 
-// incidentRetention stands for the ten minutes of retention in a real cluster: it is longer than any outage of a
-// script.
+// incidentRetention stands for the ten minutes for which a real cluster keeps a finished job. It is longer than any
+// outage of a script.
 const incidentRetention = 90 * time.Second
 
 // newIncidentRun gives a stage the cluster of a script.
@@ -99,6 +100,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	r := &incidentRun{
 		aimer: aimer{Stage: s}, script: script, leaders: map[string]string{},
 	}
+	// HandOver is how long a node lets its load run after it was asked to shut down.
 	s.Shape.Gate = func(c *gate.Config) { c.Lease, c.StopWithin = cmp.Or(script.Lease, c.Lease), 2*incidents.HandOver }
 	if script.Lease > 0 {
 		s.Shape.Gates = 2
@@ -111,6 +113,7 @@ func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	s.Shape.Manager = func(_ *Stage, dc int, c *manager.Config) {
 		c.Heartbeat, c.Dead, c.Grace, c.GateTimeout = script.Heartbeat, script.Dead, script.Grace, script.GateTimeout
 		c.Suspected = 0 // 0 derives this timeout from the other timeouts, as the command does
+		// IsLevel selects the faults that raise the backpressure level.
 		if dc == 0 && slices.ContainsFunc(script.Faults, incidents.Fault.IsLevel) {
 			c.ExtraFill = func() float64 { return slices.Max(append([]float64{0}, r.extraFills...)) }
 		}

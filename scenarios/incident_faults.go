@@ -44,7 +44,7 @@ func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	if f.KeepsJobQueued() { // the job is queued from the start, so only the end of its wait is scheduled
 		r.World.After(f.Until, "dequeue", func() {
 			r.pending--
-			r.dequeue()
+			r.dequeue() // lets the job leave the gate's queue
 		})
 		return
 	}

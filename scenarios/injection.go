@@ -18,7 +18,7 @@ import (
 type injection struct {
 	*Stage
 	fault
-	// Aimer injects aimed faults, which an event of the run triggers. It is nil for a fault that the run's plan has
+	// aimer injects aimed faults, which an event of the run triggers. It is nil for a fault that the run's plan has
 	// scheduled at a fixed time.
 	aimer                 *aimer
 	gate, manager, worker string // the nodes that the fault may hit
@@ -203,8 +203,8 @@ func (i *injection) loseMethod() {
 	})
 }
 
-// addRule adds a network rule that gives the packets that match is a verdict, such as a drop, for a time. worker names
-// the worker that the fault may take down, or is empty.
+// addRule adds a network rule that lasts for a time. The rule applies the verdict v, such as a drop, to each packet for
+// which the function is returns true. worker names the worker that the fault may take down, or is empty.
 func (i *injection) addRule(name string, lasts time.Duration, worker string, v sim.Verdict, is func(sim.Packet) bool) {
 	healed := i.begin(worker)
 	rule := i.World.AddRule(name, func(p sim.Packet) sim.Verdict {

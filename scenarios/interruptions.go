@@ -22,8 +22,8 @@ const interruptionFamily = "interruptions that clients must not notice"
 // interruptions returns the scenarios of faults that a client's retries and the ledger hide completely.
 //
 // In these scenarios, InWorld means that the scenario runs only in simulation, and Usual that it takes no rare
-// branches. Sometimes lists the coverage states that some run must reach, and Vary changes the setup before any node
-// boots.
+// branches. Line is its description. Sometimes lists the coverage states that some run must reach, and Vary changes the
+// setup before any node boots.
 func interruptions() []*Scenario {
 	return []*Scenario{
 		outagesDoNotAddUp(), queueKeepsItsOrder(), restartForgetsNothing(),

@@ -38,6 +38,7 @@ func (r *settlingRun) drawOpening() []move {
 			{protocol.MethodReport, usual, rejectAll}, {protocol.MethodReport, usual, ""},
 			{protocol.MethodManagerRegister, 0, isolateManager},
 		}},
+		// In an adoption, the gate hands a running job to a manager that has restarted.
 		opening{"the parts of an adoption are far apart", []move{
 			{protocol.MethodReport, usual, managerRestart}, {replyTo + protocol.MethodAdopt, late, ""},
 			{protocol.MethodAdopt, late, ""},

@@ -32,7 +32,7 @@ func resultsTwice() *Scenario {
 		},
 		Faults:     []sim.FaultKind{sim.FaultCut, sim.FaultReset, sim.FaultHold, sim.FaultSlowLink},
 		FaultsFrom: 500 * time.Millisecond, FaultsUntil: 4500 * time.Millisecond,
-		Aim:           controlPlane(2),
+		Aim:           controlPlane(2), // aims the faults at the gate and at both managers
 		allFaultKinds: true,
 		needsDetails:  fullPace, // no run may save time with longer windows, a lower rate or slower heartbeats
 		Invariants:    []string{invariant.Duplicates, invariant.AggregateOnce, invariant.Conservation},

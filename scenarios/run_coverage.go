@@ -17,8 +17,8 @@ func pair[T feature | userAction | faultName](with T, class faultName) string {
 // pairedFeatures returns the features (properties of a cluster, a job or a user that a run may draw) that can be
 // combined with every class of faults.
 func pairedFeatures() []feature {
-	// These three are behaviors of the target: it is slow at first, a step stops being reached, or the job has a strict
-	// limit on generator delay.
+	// These three describe the target or the job: the target is slow at first, a step stops being reached, or the job
+	// strictly limits how late the load generator may send.
 	all := append(features(), feature(coldStart), feature(deadStep), feature(strictDelay))
 	return slices.DeleteFunc(all, func(f feature) bool { return f == noLedger })
 }
@@ -67,7 +67,8 @@ func (u *userRun) recordPairCoverage() {
 	}
 }
 
-// recordEndCoverage records the coverage states that describe how the user's load test has ended.
+// recordEndCoverage records the coverage states that describe how the user's load test has ended. A run "could not be
+// guarded" if it was cancelled because the thresholds that abort it could not be checked.
 func (u *userRun) recordEndCoverage(end *outcome.Ending) {
 	isDecided := u.exitCode == exitcode.OK || u.exitCode == exitcode.Failed
 	for _, state := range []struct {

@@ -50,6 +50,9 @@ const recoveryTime = (reconnectMargin + detourMargin) * time.Second
 
 // expected derives what must hold, following the manual's pages "Outages that cost nothing" and "Stopping the load". It
 // is the only place that says what a fault may cost. Each further fault can only weaken the requirements.
+//
+// In the result, MayLose allows load or measurements to be lost, and Holes allows gaps in the time series. If
+// WholeAfter is not 0, the series must be complete after that time.
 func (h *history) expected() invariant.Expected {
 	meetsChange := func(c invariant.Period) bool { return overlaps(h.changes, c.From, c.Until) }
 	x := invariant.Expected{
@@ -135,9 +138,10 @@ func (h *history) exceeds(l limit) bool {
 	var length time.Duration
 	for _, e := range h.episodes(seconds(l.margin)) {
 		reachedBy := l.countedOutages
-		// The gate waits for a slow worker's entries (oneWorker) after one long silence of its datacenter, but not
-		// through further short silences. A straggling outage holds up all entries of a datacenter, and one worker's
-		// for a little longer.
+		// A limit for oneWorker is how long the gate waits for the entries of one slow worker. A straggling outage
+		// holds up all entries of a datacenter, and one worker's entries for a little longer. The gate still waits for
+		// that worker after a single long outage, but not if further outages follow. So straggling outages count only
+		// in an episode of several outages.
 		if reachedBy == oneWorker && len(e.outages) > 1 {
 			reachedBy |= straggling
 			if e.count(workerLink) > 1 { // Between two such outages, some workers may get through and others not.
@@ -177,8 +181,9 @@ func overlaps(periods []invariant.Period, from, until time.Duration) bool {
 	return slices.ContainsFunc(periods, func(p invariant.Period) bool { return p.From <= until && from <= p.Until })
 }
 
-// blocked returns when an order to stop, or the measurements that an abort needs, may not arrive. Both need the network
-// and a gate that runs, but no ledger. A job whose command has given up ends because nobody follows it.
+// blocked returns the periods in which an order to stop, or the measurements that an abort needs, may not arrive. Both
+// need the network and a running gate, but no ledger. If the user's command has given up, its job ends only after no
+// client has followed it for the time follow.Unattended.
 func (h *history) blocked() (periods []invariant.Period) {
 	for _, e := range h.episodes(recoveryTime) {
 		for _, o := range e.outages {
@@ -208,7 +213,9 @@ func (h *history) mayMisjudgeSuspension() bool {
 		confusing := slices.Concat(h.dispatches, h.starts)
 		for k, other := range h.outages {
 			replacesGate := other.interrupts&leadership != 0 && (other.class != pauses || h.shape.Gates > 0)
-			isSlow := other.class == restarts && h.has[largeData] // A new manager gets the job's time with its data.
+			// A restarted manager learns the job's clock only together with the job's data, which is slow if the data
+			// is large.
+			isSlow := other.class == restarts && h.has[largeData]
 			if k != i && (other.class == suspensions || isSlow || replacesGate && o.interrupts&gateLink != 0) {
 				confusing = append(confusing, invariant.Period{From: other.From, Until: other.Until + recoveryTime})
 			}

@@ -67,8 +67,8 @@ const (
 	userSubmits    faultName = "a client submits a job"
 )
 
-// faultKind is a row of the table of faults. It says what the fault interrupts, but not which results may then be lost
-// or late: see history.expected.
+// faultKind is a row of the table of faults. It says what the fault interrupts. The method history.expected derives
+// from that which results may be lost or late.
 //
 // A fault is either part of a plan, which is drawn before the run and gives it a fixed time, or it is aimed: a message
 // or a function call of the run triggers it.
@@ -106,7 +106,7 @@ func (f fault) resumesDrops() bool {
 func (f fault) outage(from time.Duration, shape topo.Shape) interval {
 	lasts := f.lasts
 	if f.resumesDrops() {
-		lasts += seconds(detourMargin)
+		lasts += seconds(detourMargin) // the extra time that a node then needs to reconnect
 	}
 	if shape.Gates > 0 && f.interrupts&leadership != 0 {
 		lasts = max(lasts, gateFailover)
@@ -253,7 +253,7 @@ func restartFaults() (all []faultKind) {
 				restart(i, true)
 			}
 		}
-		if n.role == manager.role { // A manager that shuts down ends the load that outlasts it.
+		if n.role == manager.role { // A manager that shuts down ends any load that is still running.
 			stop.class, stop.interrupts = workerLosses, n.interrupts|workerLoss
 		}
 		all = append(all, crash, stop)

@@ -32,7 +32,7 @@ const (
 	ledgerOutage = gateLink | clientLink | leadership
 )
 
-// settings are all that configures a run of a job file.
+// settings has the configuration of each role and of the job, for one run of a job file.
 type settings struct {
 	gate    gate.Config
 	manager manager.Config

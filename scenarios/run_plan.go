@@ -25,8 +25,8 @@ type runPlan struct {
 	target  *harness.Service
 	otherAt time.Duration // when a second job is submitted, after the user's job; may be negative
 
-	// Near is the limit that the first fault lasts about as long as, if any. A limit is a configured duration, such as
-	// a timeout, that an outage can exceed.
+	// nearLimit is the limit, if any, that is close to the duration of the first fault. A limit is a configured
+	// duration, such as a timeout, that an outage can exceed.
 	nearLimit limit
 	limits    []limit // the limits that are in force
 
@@ -198,6 +198,7 @@ func (p planner) drawJob() {
 	f.HasSequel, f.HasTwin = p.has[sequel], p.has[twin]
 	// StallsOnly names the only worker whose requests meet the target's stalls; "" means all workers.
 	p.file, p.target = f, &harness.Service{Latency: 10 * ms, StallsOnly: topo.Worker(0, 0)}
+	// One run in wideOdds has a job file with arbitrary keys and thresholds.
 	if p.oneIn("the job file has any keys", p.preset.wideOdds) {
 		f.HasLogin = p.oneIn(string(firstLogin), cmp.Or(p.preset.odds[firstLogin], usualOdds))
 		f.DrawOtherKeys(p.run, p.preset.models, !p.has[largeData])

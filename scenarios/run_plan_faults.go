@@ -55,7 +55,8 @@ func (p planner) drawFaults() {
 	isHarsh := p.oneIn("outages may exceed their limits", p.preset.harshOdds)
 	switch {
 	case p.preset.isCalm: // no faults
-	case p.nearLimit.fields == "": // the plan approaches no limit
+	// P.nearLimit is unset, so the plan does not test the limit of a timeout; see approachLimit.
+	case p.nearLimit.fields == "":
 		p.drawFirstFault(isHarsh)
 	default:
 		p.approachLimit(isHarsh)
@@ -90,6 +91,8 @@ func (p planner) drawFirstFault(isHarsh bool) {
 	if f.at > 0 { // Arrivals, windows and heartbeats all come at whole seconds.
 		f.at += seconds(check.Draw(p.run, "fault 1 is shifted by", 0, 0.02, 0.06, 0.11, 0.22, 0.55))
 	} else if len(p.preset.begins) == 0 {
+		// The anchor is the moment of the job from which the times of faults count: the start of its load, the opening
+		// of its first attempt, or its submission.
 		p.anchor = check.Draw(p.run, "fault 1 follows", atLoad, atOpening, atSubmission)
 	}
 	lengths := []float64{8, 0.1, 2, 4, 8, 20}
@@ -142,6 +145,7 @@ func (p planner) drawPlace(label string) fault {
 		isReversed: check.Draw(p.run, label+" is of the other direction", false, true),
 	}
 	if p.nearLimit.fields != "" || p.oneIn(label+" pauses and returns", 4) {
+		// The fault is intermittent: it pauses at these fractions of its length, each time for f.gap.
 		f.pausePoints = check.Draw(p.run, label+" has pieces until", nil, []float64{0.6}, []float64{0.4},
 			[]float64{0.1, 0.5, 0.8})
 		f.gap = seconds(check.Draw(p.run, label+" pauses for", 0, 0, 0.004, 0.2, 1))
@@ -216,6 +220,7 @@ func (p planner) costsNothing(more fault) bool {
 	}
 	slices.SortStableFunc(h.outages, func(a, b interval) int { return cmp.Compare(a.From, b.From) })
 	x := h.expected()
+	// MayLose means that load or measurements may be lost, and Holes that the time series may lack requests.
 	return !x.MayLose && (p.nearLimit.fields == "" || !x.Holes)
 }
 

@@ -41,7 +41,7 @@ type userRun struct {
 	acted               []plannedAction // the user's actions so far, with the World's times
 	entries             int             // the number of entries that the gate has applied
 
-	fill       [2]float64 // by datacenter: the backpressure fill that its managers read
+	fill       [2]float64 // by datacenter: the load, 0 to 1, of an external resource that adds to backpressure
 	partitions int        // the number of partitions that have not ended
 }
 

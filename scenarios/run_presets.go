@@ -31,8 +31,8 @@ type preset struct {
 	first     []faultName // the kinds or classes of the first fault
 	// When the first fault begins, after the load's start; by default also near the start or the end.
 	begins []float64
-	// The moment from which the times of faults count; by default the start of the load, or any anchor if the first
-	// fault begins at 0.
+	// anchor is the moment from which the times of faults count. By default it is the start of the load; if the first
+	// fault begins at 0, it is drawn from all possible moments.
 	anchor  anchor
 	lengths []float64 // the lengths of the first fault
 	// near has the limits, such as timeouts, that the first fault may approach. All other limits are then raised out of
@@ -265,7 +265,8 @@ func generatedMild() *Scenario {
 		Invariants: []string{invariant.SameResult, invariant.Conservation},
 		Sometimes:  []string{wasMild, exceededLimit, "a restarted gate continued a job", "the level rose to REJECT"},
 	}).drawnFrom(func() []preset {
-		// These limits affect every user, so they are drawn more often.
+		// The timeouts of managers and workers and the maximum age of a window affect every user, so these limits are
+		// drawn more often.
 		usual := slices.Repeat(append(limits()[:2], maximumAge()), 4)
 		return mildPreset(slices.Concat(usual, limits()),
 			stalls, stalls, drops, pauses, restarts, ledgerFaults, overload)
@@ -280,6 +281,8 @@ func silentDrops() *Scenario {
 		Invariants: []string{invariant.SameResult, invariant.Conservation},
 		Sometimes:  []string{wasMild, exceededLimit},
 	}).drawnFrom(func() []preset {
+		// The first three limits are the default timeouts of managers, workers and clients. The second, the workers'
+		// timeout, is drawn most often.
 		return mildPreset(append(slices.Repeat(limits()[1:2], 3), limits()[:3]...), drops)
 	})
 }

@@ -150,6 +150,7 @@ func TestALateStartFailsNoHealthyTarget(t *testing.T) {
 	}))
 }
 
+// A change of the rate during an outage leaves the run without a verdict. The keys are the times of the outage.
 func TestAChangeCostsTheVerdictOnlyDuringAnOutage(t *testing.T) {
 	for outageAt, exitCode := range map[float64]int{2.9: 4, 6: 0} {
 		require.Equal(t, exitCode, mustPlayPlan(t, 8, func(p *runPlan) {
@@ -159,7 +160,8 @@ func TestAChangeCostsTheVerdictOnlyDuringAnOutage(t *testing.T) {
 	}
 }
 
-// The worker returns long before the end, so it follows the change, and its counts add up to the plan.
+// The stall of the worker's link ends long before the job does, so the worker applies the change of the plan, although
+// late, and its counts add up to the plan.
 func TestAChangeThatIsFollowedLateCostsTheVerdict(t *testing.T) {
 	for _, change := range []plannedAction{
 		{what: setsRate, factor: 2}, {what: setsRate, factor: 0.5}, {what: pausesBriefly, lasts: 12 * time.Second},

@@ -50,20 +50,21 @@ func (sc *Scenario) possibleSavings() savings {
 	case sc.Family == generatedFamily: // the scenario draws its own rates and times
 	case sc.Usual: // the scenario depends on the default constants
 		possible &^= fineWindows
-	// Vary draws what differs between runs. The scenario's engines may count requests.
+	// The function Vary draws what differs between runs, and a scenario's own engines may count requests. So the rate
+	// and the heartbeats stay as they are.
 	case sc.Vary != nil, len(sc.Shape.Engines) > 0:
 	case sc.Shape.Manager != nil: // the scenario sets its own manager timeouts
 		possible |= fullRate
 	default:
 		possible |= fullRate | fastHeartbeats
 	}
-	return possible &^ sc.needsDetails
+	return possible &^ sc.needsDetails // needsDetails has the parts that the scenario must keep in every run
 }
 
 // drawSavings draws which parts the run leaves out. The default choice leaves out all of them. The scenario's Shape and
 // its jobs may still set their own windows.
 func (s *Stage) drawSavings(sc *Scenario) {
-	if sc.omittable == 0 {
+	if sc.omittable == 0 { // omittable has the parts that runs of this scenario may leave out
 		return
 	}
 	// A run draws one element of kept, the parts that it keeps. All but seven elements, the exceptions, are empty. All

@@ -24,7 +24,8 @@ type Scenario struct {
 	Shape   Shape
 	Faults  []sim.FaultKind // the kinds that are injected; a scenario without faults also runs over TCP
 	InWorld bool            // the scenario needs a World, for example for an engine that never returns
-	// Usual keeps the usual constants: runs take no rare branches, or seldom in a generated scenario.
+	// Usual makes the nodes keep their usual constants: runs take no rare branches or, in a generated scenario, take
+	// them seldom.
 	Usual bool
 	// FaultsFrom and FaultsUntil limit when faults are injected; if both are zero, from 1 s to 20 s.
 	FaultsFrom, FaultsUntil time.Duration
@@ -33,13 +34,13 @@ type Scenario struct {
 	Invariants              []string            // the invariants that the scenario targets; all are always on
 	Sometimes               []string            // coverage states that a suite must reach in this scenario
 	Body                    func(s *Stage)      // starts the workload, after the nodes have booted
-	// DataRaces has Play set sim.Config.DataRaces. It is false in the catalog.
+	// DataRaces makes Play look for data races (sim.Config.DataRaces). It is false for all scenarios of the catalog.
 	DataRaces bool
 
 	needsRealisticNetwork bool // the scenario cannot run without a realistic network
 	allFaultKinds         bool // every run enables all kinds of Faults; otherwise each is enabled in half the runs
 	watchesValues         bool // a quarter of the runs check that published values do not change, which is slow
-	splitsAdoptions       bool // in half of the runs, a manager adopts a job in one message for each workflow
+	splitsAdoptions       bool // in half of the runs, the gate hands a job to a new manager in several messages
 	// ignoresRules turns off core.Rules, which would fail the run before the scenario's symptom shows.
 	ignoresRules bool
 	needsDetails savings // the costly details, such as short windows, that its bugs need and no run may leave out

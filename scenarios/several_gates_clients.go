@@ -103,7 +103,8 @@ func (s *Stage) failLeader(env core.Env, label string) {
 // gatesJobRegistry has clients operate on the same jobs while gates fail.
 func gatesJobRegistry() *Scenario {
 	shape := clientsOfThreeGates(3)
-	shape.Gate = func(c *gate.Config) { c.Lease, c.KeyMemory = 2*time.Second, 5*time.Second } // jobs are forgotten, too
+	// Idempotency keys are kept only briefly (KeyMemory), so that some jobs are forgotten during the run.
+	shape.Gate = func(c *gate.Config) { c.Lease, c.KeyMemory = 2*time.Second, 5*time.Second }
 	return &Scenario{
 		ID: "gates-job-registry", Family: severalGatesFamily, InWorld: true,
 		Line: "clients submit, cancel, query and list the same jobs through different gates, which crash, pause and " +
@@ -113,7 +114,7 @@ func gatesJobRegistry() *Scenario {
 			sim.FaultCrash, sim.FaultPause, sim.FaultPartition, sim.FaultPartitionOneWay,
 		},
 		FaultsFrom: 600 * time.Millisecond, FaultsUntil: 10 * time.Second,
-		Aim: onlyGates(6),
+		Aim: onlyGates(6), // faults hit only the gates, with intensity 6
 		Invariants: []string{
 			invariant.JobRegistry, invariant.SingleOwner, invariant.OneKeyOneJob, invariant.TerminalState,
 		},

@@ -98,7 +98,7 @@ func clientDrains() *Scenario {
 		Shape:        Shape{Datacenters: 1, Workers: 1, Clients: 2},
 		Invariants:   []string{invariant.ClientOrder, invariant.SameResult},
 		Sometimes:    []string{"a node that leaves waited", "a node left in order"},
-		needsDetails: fineWindows,
+		needsDetails: fineWindows, // every run must have short windows
 		Body: func(s *Stage) {
 			s.audit.Mild = true
 			l := &leavingClient{Stage: s, name: topo.Client(1)}

@@ -32,6 +32,7 @@ func registrationStorm() *Scenario {
 			Manager: func(s *Stage, _ int, c *manager.Config) {
 				// Commands is the size of the manager's queue. The workers adopt this heartbeat interval.
 				c.Commands, c.Heartbeat = max(s.Shape.Workers/14, 16), 10*time.Second
+				// A worker that is silent for these times gets no new work, and counts as dead.
 				c.Suspected, c.Dead = 30*time.Second, 30*time.Second
 			},
 			Worker: func(_ *Stage, c *worker.Config) { c.Heartbeat, c.Dead = 10*time.Second, 30*time.Second },

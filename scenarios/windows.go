@@ -33,6 +33,7 @@ func oneJobFails() *Scenario {
 			tail := check.Draw(s.Run, "the wide job's tail", 0, ms, 20*ms, 200*ms)
 			s.Shape.Engines = []Engine{{"wide", load.Script{Latency: ms, Tail: tail}}}
 		},
+		// Other scenarios lengthen their windows to save time; this scenario must not.
 		needsDetails: fineWindows,
 		Invariants:   []string{invariant.NoPushUnderReject, invariant.Conservation},
 		Sometimes:    []string{"a push failed", "another job was pushed after one had failed"},

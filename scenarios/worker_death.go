@@ -198,8 +198,9 @@ func workerDies() *Scenario {
 	}
 }
 
-// workerCutOff has workers that are up but unreachable. If that lasts for less than the timeouts Dead + Grace, they
-// continue. If it lasts longer, they stop by themselves, and their later reports are refused.
+// workerCutOff has workers that are up but unreachable. If that lasts for less than the sum of the timeouts Dead (until
+// a silent worker counts as dead) and Grace (the extra wait before it is replaced), they continue. If it lasts longer,
+// they stop by themselves, and their later reports are refused.
 func workerCutOff() *Scenario {
 	return &Scenario{
 		ID: "worker-cut-off", Family: "fencing and zombies",

@@ -7,9 +7,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// This file records what a step touches, so that a Picker can skip equivalent orders. The simulator cannot see memory
-// accesses, so it misses conflicts between tasks that share memory without a lock or a Signal. For memory under a lock,
-// recording Lock and Unlock is enough: no other task accesses that memory in between.
+// This file records what a step touches, so that a Picker, the part of a search strategy that chooses the next task,
+// can skip equivalent orders. The simulator cannot see memory accesses, so it misses conflicts between tasks that share
+// memory without a lock or a Signal. For memory under a lock, recording Lock and Unlock is enough: no other task
+// accesses that memory in between.
 
 // Resources that all tasks of a World share. Each lock, Signal, disk and node gets its own bit, as long as there are
 // enough bits.

@@ -139,7 +139,8 @@ func asSimContext(ctx context.Context) *simContext {
 	return c
 }
 
-// behindValues is the rare case of asSimContext, which can so be inlined.
+// behindValues returns the simContext to which a valueContext adds values, or nil. This rare case is a separate
+// function so that asSimContext can be inlined.
 func behindValues(ctx context.Context) (c *simContext) {
 	if v, ok := ctx.(valueContext); ok {
 		c, _ = v.EndsWith().(*simContext)

@@ -22,9 +22,9 @@ var typeArguments = regexp.MustCompile(`\[.*\]`)
 
 // judgeReports keeps the first data race between two tasks. A race of other goroutines is left to go test.
 //
-// A script is a task that belongs to the test, not to the code under test. Tests may share variables without
-// synchronization, so a race that sharingOfTest attributes to test code is excused, and the scripts count as ordered
-// from then on.
+// A script is a task that belongs to the test, not to the code under test. Test code may share variables without
+// synchronization, so such a race is excused: sharingOfTest returns the line of test code that excuses a race, or "".
+// From then on, the scripts count as synchronized with each other.
 func (r *raceWatch) judgeReports() {
 	reports, err := r.session.Reports()
 	if err != nil {

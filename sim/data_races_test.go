@@ -183,7 +183,8 @@ func TestDataRacesBetweenNodes(t *testing.T) {
 }
 
 // runHarness runs a harness (a test's own tasks) of two workloads, a second apart. This file is test code, and a
-// choice.Stream is the code under test. It also returns what may hide a failure in a run that has passed.
+// choice.Stream is the code under test. The result Unchecked says what the run could not check, such as memory that the
+// test's own tasks share.
 func runHarness(mode settings.RaceMode, boot, first, second func(core.Env)) (*Failure, Unchecked) {
 	w := NewWorld(Config{
 		DataRaces: true, Chooser: inMode(mode, nil),
@@ -347,6 +348,7 @@ func TestDataRacesOfOtherGoroutinesStillFailTheTest(t *testing.T) {
 	}
 }
 
+// The self-check tests the race detection. judgeSelfCheck gets the failures of a racy program and of a correct program.
 func TestDataRacesSelfCheck(t *testing.T) {
 	race := &Failure{Key: KeyDataRace + "a.go:1 and a.go:1"}
 	require.ErrorContains(t, judgeSelfCheck(nil, nil), "not found")

@@ -13,8 +13,8 @@
 //	workload  the tasks that determine the length of a run: it ends when they have ended. All others are servers
 //	link      one direction between two nodes: latency, loss, bandwidth, a queue; held, cut, partitioned
 //	rule      judges packets before their link does; in a chain, the first that decides wins
-//	nemesis   draws faults as episodes on links and nodes (World.Inject), and heals them at its end: all of
-//	          them, or, with FaultCore, a core of some nodes that must work without the others
+//	nemesis   draws faults as episodes on links and nodes (World.Inject), and heals them at its end.
+//	          With FaultCore, some nodes are then lost for good, and the rest must work without them
 //	rare      a branch of the program that its nodes take in some runs only (core.Env.Rare, Config.Rare)
 //	choice    a decision of the simulation, made by one choice.Chooser and identified by a key
 //	trace     the events of a run, hashed as they happen: the hash identifies the run

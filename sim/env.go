@@ -204,7 +204,8 @@ func (e *env) Sleep(ctx context.Context, d time.Duration) error {
 	return err
 }
 
-// lane returns the lane for events of the running task, or the node's lane when none of its tasks runs.
+// lane returns the trace lane, which names the owner of an event: the running task, or the node if none of its tasks
+// runs.
 func (e *env) lane() *trace.Lane {
 	if t := e.world.current; t != nil && t.env == e {
 		return &t.lane

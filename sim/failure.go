@@ -50,7 +50,7 @@ const (
 
 	KeyNoTask       = "no task at "       // a goroutine that is not a task has called the Env
 	KeyRealDeadline = "real deadline at " // a task waits under a deadline of the real clock
-	KeyRealTimer    = "real timer at "    // a task waits for a real timer; only simtest's probe runs see it
+	KeyRealTimer    = "real timer at "    // a task waits for a real timer; detected only in runs on a fake clock
 )
 
 // Fail reports that a requirement does not hold. Only the first failure counts; the run ends after this step.

@@ -8,14 +8,14 @@ type faultRow struct {
 	// chooseTarget chooses what an episode affects, among the allowed nodes; it returns false if there is nothing.
 	chooseTarget func(n *nemesis, e *episode, allowed []string) bool
 
-	// Exactly one of these functions applies the fault, except for FaultCore, which removes nodes for good until only a
-	// core of them remains.
+	// Exactly one of these functions applies the fault. FaultCore has none of them: it removes nodes for good, until
+	// only a core group of nodes remains.
 	onLinks      func(strength int) *effect
 	onConnection func(side *conn)
 	onNode       func(n *nemesis, e *episode, node *Node)
 
 	namedOnly bool // the kind affects only nodes that the scenario names
-	aimed     bool // its episodes may begin early, at a send or a disk call of a node: see aimer
+	aimed     bool // an episode may begin early, right at a node's send or disk call; see aimer
 	datagrams bool // the kind affects only what is sent over "udp"
 }
 

@@ -24,7 +24,8 @@ const (
 	Constant    Shape = iota // always Least; Spread is not used
 	Uniform                  // uniform over [Least, Least+Spread]
 	Exponential              // Least plus an exponential distribution of mean Spread, cut at its 99.8th percentile
-	LongTailed               // Least plus a log-logistic one of median Spread: p90 is 9, p99 is 100 times Spread
+	// Least plus a log-logistic time with the median Spread, p90 at 9 and p99 at 100 times Spread.
+	LongTailed
 )
 
 func (s Shape) String() string {

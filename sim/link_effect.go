@@ -7,7 +7,7 @@ type effect struct {
 	covers   func(Link) bool
 	block    bool              // nothing passes; datagrams are lost, connections wait until they are given up
 	hold     bool              // arriving packets wait, and are delivered when the hold ends
-	held     Link              // the link that is held, if World.Hold has made the effect
+	held     Link              // the link that is held, if the effect comes from World.Hold
 	shape    func(*LinkConfig) // changes the link's configuration; nil if the effect only blocks or holds
 	affected uint64            // packets that it affected
 

@@ -50,7 +50,7 @@ func (l *link) transmitNext() {
 		if p == nil {
 			return
 		}
-		if p.lost {
+		if p.lost { // the packet was still unsent when its connection broke
 			l.net.drop(p, DropTail)
 			continue
 		}

@@ -233,8 +233,8 @@ func (w *World) betweenSteps() bool {
 	return w.failure != nil
 }
 
-// workloadRemains reports whether a workload task has not ended. It is called whenever one ends, so with many of them,
-// only some calls go through them all.
+// workloadRemains reports whether a workload task has not ended. It is called whenever such a task ends. To stay cheap
+// with many tasks, it scans the whole list only in some calls, and counts the other calls in w.quickCalls.
 func (w *World) workloadRemains() bool {
 	const tasksPerCall = 64
 	for len(w.workloads) > 0 && w.workloads[0].hasEnded() {

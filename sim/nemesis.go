@@ -20,7 +20,7 @@ type nemesis struct {
 	enabled            []enabledKind
 	episodes           []*episode
 	begunEpisodes      []*episode
-	cutOff             []string // the nodes that FaultCore, which leaves only a core of nodes, has cut off for good
+	cutOff             []string // the nodes that FaultCore, which spares only a quorum, has cut off for good
 }
 
 // enabledKind is a kind of fault that is enabled in this run.

@@ -153,8 +153,8 @@ func TestAFailedSyncIsFollowedByARestartAndAPowerCut(t *testing.T) {
 	}
 }
 
-// appendSectors appends and syncs sectors until a call fails. confirmed has the number of bytes that it takes for
-// durable on each disk. It sets lost if some of these bytes are missing.
+// appendSectors appends and syncs sectors until a call fails. confirmed has, for each disk, the number of bytes that
+// the program believes to be durable. appendSectors sets lost if some of these bytes are missing.
 func appendSectors(env core.Env, confirmed map[*Disk]int, lost *bool) error {
 	disk := DiskOf(env)
 	if disk.names.now["log"] == nil {

@@ -24,8 +24,9 @@ func (w *World) Core() []string {
 	return core
 }
 
-// drawLost draws the order in which the members are lost, and how many are lost. At the greatest strength, all members
-// outside the core are lost. At any strength at least one is lost, if the core leaves any.
+// drawLost draws the order in which the members are lost, and how many are lost. The strength of an episode is its
+// severity, from 0 to strengths-1. At the greatest strength, all members outside the core are lost. At any strength at
+// least one is lost, unless the core needs all members.
 func (n *nemesis) drawLost(e *episode) bool {
 	members := slices.Clone(n.faults.Nodes[FaultCore])
 	spare := len(members) - n.faults.Core

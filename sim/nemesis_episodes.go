@@ -11,7 +11,8 @@ import (
 type episode struct {
 	kind     FaultKind
 	strength int // 0 to strengths-1
-	// The time of the faults is divided into slots, each with at most one episode of a kind; the index of its slot.
+	// The period in which faults are injected is divided into slots, each with at most one episode of each kind. slot
+	// is the index of this episode's slot.
 	slot       int
 	targetDraw int // 0 to places-1: selects what it affects
 	side       int // 0 to faultVariants-1: selects the direction
@@ -23,7 +24,7 @@ type episode struct {
 	order  []string // for FaultCore, which loses nodes for good: the candidates, in the order in which they are lost
 	losses int      // how many nodes of order are lost
 
-	aimed bool       // an aimer has reserved the episode, to begin it early at a send or a disk call of a node
+	aimed bool       // the episode is reserved to begin early, when a node sends or calls its disk
 	power powerState // for a crash: whether the machine loses power
 	down  []*Node    // the nodes that boot when the episode ends
 

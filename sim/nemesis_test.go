@@ -114,7 +114,7 @@ func TestFaultsOfAClockThatNobodyReadsHaveNoEffect(t *testing.T) {
 func TestEveryFaultKindOccursAndTakesEffect(t *testing.T) {
 	effective := make([]int, FaultKindCount)
 	faults := everyFault()
-	// FaultCore loses some of its nodes for good, but leaves at least Faults.Core of them.
+	// The fault FaultCore permanently removes some of the nodes that are listed for it. At least Faults.Core remain.
 	faults.Nodes[FaultCore], faults.Core = []string{"n1", "n2", "n3"}, 2
 	for seed := range uint64(8) {
 		w := chatter(choice.NewSeeded(seed), faults)
@@ -256,8 +256,8 @@ func TestAPermanentlyCrashedNodeIsNotRestarted(t *testing.T) {
 	require.False(t, node.Up())
 }
 
-// leaver returns a World with a node that needs the time takes to shut down. At 1 s, a nemesis requests the node's
-// shutdown, in an episode that ends at 6 s. The function then runs as the workload.
+// leaver returns a World with a node whose shutdown lasts for the duration takes. At 1 s, a nemesis requests the node's
+// shutdown, in an episode that ends at 6 s. The argument then is the World's workload.
 func leaver(takes time.Duration, then func(w *World, node *Node)) *World {
 	w := NewWorld(Config{Stalls: Quiet()})
 	node := w.AddNode("a", func(env core.Env) {

@@ -81,8 +81,8 @@ type network struct {
 	world           *World
 	config          NetworkConfig
 	links           map[Link]*link
-	names           map[*Node]string    // set by SetPeerName
-	records         map[string][]string // set by SetAddresses
+	names           map[*Node]string    // the names that nodes give to their peers; see SetPeerName
+	records         map[string][]string // the nodes to which each name resolves; see SetAddresses
 	orderedLinks    []*link             // links in the order of their first use, in which they are all processed
 	addresses       addressBook
 	endpointsOpened uint64    // the number of endpoints opened so far

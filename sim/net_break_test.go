@@ -55,7 +55,8 @@ func TestLongPartitionBreaksAConnectionAtTheKeepAlive(t *testing.T) {
 			}
 			require.NoError(t, e.Send(env.Context(), "b:7000", normalMessage("then")))
 			nap(t, env, defaultKeepAlive)
-			require.Equal(t, oneWay, w.NetworkStats().Dropped[DropTail] == 0) // dropped before it heals
+			// Nothing is dropped in a one-way partition.
+			require.Equal(t, oneWay, w.NetworkStats().Dropped[DropTail] == 0)
 			err := e.Send(env.Context(), "b", normalMessage("by name"))
 			require.ErrorIs(t, err, core.ErrDefinite)
 			w.Heal()

@@ -43,7 +43,7 @@ func (n *network) afterUptime(h *host, d time.Duration, f func()) *ticket {
 	due := h.uptime(n.now()) + max(d, 0)
 	timer = n.after(d, func() {
 		if at := due + h.suspended; at > n.now() {
-			n.world.scheduleAt(timer, at, netRank, timer.cause)
+			n.world.scheduleAt(timer, at, netRank, timer.cause) // the host was suspended, so fire later
 		} else {
 			f()
 		}

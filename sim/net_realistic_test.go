@@ -26,7 +26,7 @@ func newStream(t *testing.T, seed uint64, to core.Address) *stream {
 	config := fixedLatency()
 	config.Realistic = true
 	s := &stream{World: worldWithNet(seed, config)}
-	s.AddNode("b", recordingNode(s.World, "tcp", &s.b)) // sink boots a node that keeps all that it receives
+	s.AddNode("b", recordingNode(s.World, "tcp", &s.b)) // recordingNode boots a node that keeps all that it receives
 	s.AddNode("c", recordingNode(s.World, "tcp", &s.c))
 	s.Workload(s.AddNode("a", idleNode), "send", func(env core.Env) {
 		s.sender = listen(t, env, "tcp", ":7000").(*endpoint)
@@ -102,6 +102,7 @@ func TestASuspendedHostDoesNotBackOff(t *testing.T) {
 func TestTheAddressesOfANameTakeTurns(t *testing.T) {
 	s := newStream(t, 1, "service:7000")
 	s.SetAddresses("service", "dead", "b", "c")
+	// Cut breaks the connection between two nodes.
 	s.After(time.Second, "dial again", func() { s.Cut("a", "b") })
 	mustRun(t, s.World)
 	require.Empty(t, s.refusals)
@@ -111,7 +112,7 @@ func TestTheAddressesOfANameTakeTurns(t *testing.T) {
 
 func TestALookupHasItsOwnTimeout(t *testing.T) {
 	slow, failing := newStream(t, 1, "b:7000"), newStream(t, 1, "b:7000")
-	slow.Node("a").SetLookups(7*time.Second, false)
+	slow.Node("a").SetLookups(7*time.Second, false) // each DNS lookup takes 7 s, and does not fail
 	mustRun(t, slow.World)
 	require.Len(t, slow.b, streamLength)
 	require.Greater(t, slow.b[0].at, 7*time.Second)

@@ -78,7 +78,7 @@ func (e *conn) checkSilence() {
 // giveUp closes the connection. Its kernel still retransmits what was sent.
 func (e *conn) giveUp(why string) {
 	e.endpoint.net.traceLink(e.link.key, why)
-	e.breakConnection(loseNone, loseNone)
+	e.breakConnection(loseNone, loseNone) // neither direction loses data that is in transit
 	e.sendFrame(frameEnd)
 	e.noticeBreak()
 }

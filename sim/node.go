@@ -25,9 +25,9 @@ type Node struct {
 	delayed     time.Duration   // for how long pauses and other delays have kept its tasks from running; see Delayed
 	delays      []time.Duration // the start time of each injected delay of a call that now blocks a task of the node
 	ready       []*task         // tasks that became ready while the node was paused
-	stalls      *StallWeights   // nil: tasks are never late
+	stalls      *StallWeights   // the probabilities of delays of its tasks; nil: tasks are never delayed
 	wall        wallClock
-	stalled     uint64 // steps of its tasks that were late
+	stalled     uint64 // the number of steps of its tasks that were delayed
 	drifted     uint64 // timers that clock drift has affected; see countDrift
 	steady      int64  // drift of the monotonic clock, in parts per million
 	disk        *Disk  // nil until the disk is first used
@@ -196,7 +196,7 @@ func (n *Node) Slow(slow bool) {
 	n.SetStalls(*weights)
 }
 
-// SetStalls sets stall weights for this node alone.
+// SetStalls sets, for this node alone, how likely its tasks are to be delayed by each length of time.
 func (n *Node) SetStalls(weights StallWeights) {
 	n.stalls = &weights
 	if weights[1]|weights[2]|weights[3]|weights[4] == 0 {

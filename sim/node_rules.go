@@ -22,7 +22,8 @@ const (
 // timerTolerance allows for loops that round their sleep up.
 const timerTolerance = 2 * time.Millisecond
 
-// nodeRules implements core.Rules.
+// nodeRules implements core.Rules: it checks the invariants and obligations that the code of one node declares. "The
+// loop" is the node's event loop, the task that sleeps on the signal wake.
 type nodeRules struct {
 	env  *env
 	ctx  context.Context
@@ -167,6 +168,7 @@ func (r *nodeRules) hasReturned() bool {
 // checkRules is called at the end of each step of a node that has rules.
 func (t *task) checkRules() {
 	e, ended := t.env, false
+	// e.spurious records that the simulator has woken a loop for no reason, to check that it finds nothing to do.
 	if e.spurious.task != t {
 		e.spurious = spuriousWakeUp{} // This step may have given the loop real work.
 	}

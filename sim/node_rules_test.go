@@ -12,7 +12,8 @@ import (
 )
 
 // flusher is a background loop that writes each change one second after it was made, or has a deliberate mistake. It
-// also wakes every minute, so with a mistake it still writes, only later. The tests show that core.Rules detect it.
+// also wakes every minute, so with a mistake it still writes, only later. The tests show that core.Rules, with which a
+// node declares its invariants and obligations to the simulator, detect the mistake.
 type flusher struct {
 	mistake string // "no notification", "no timer", "returns" (after one write), or empty
 	owes    bool   // each change is declared as an obligation
@@ -170,10 +171,10 @@ func TestAnObligationNeedsItsLoopToStart(t *testing.T) {
 		starts, ends time.Duration // when the loop starts, and when the run ends
 		fails        bool
 	}{
-		"a slow start":               {time.Minute, time.Hour, false},
-		"the run ends during it":     {time.Minute, time.Second, false},
-		"no loop beside other tasks": {core.Forever, time.Hour, true},
-		"no task is left":            {0, time.Second, true},
+		"a slow start":                        {time.Minute, time.Hour, false},
+		"the run ends before the loop starts": {time.Minute, time.Second, false},
+		"the loop never starts":               {core.Forever, time.Hour, true},
+		"no task is left":                     {0, time.Second, true},
 	} {
 		w := sim.NewWorld(sim.Config{})
 		w.Workload(w.AddNode("n", nil), "user", func(env core.Env) {

@@ -35,6 +35,7 @@ func TestNodeThatIsDownHasNoTasks(t *testing.T) {
 	})
 }
 
+// Node.Delayed returns for how long the node has been paused and its tasks have been stalled, in total.
 func TestDelayedCountsPausesAndStalls(t *testing.T) {
 	w := NewWorld(Config{Stalls: Quiet()}) // no task is stalled
 	n := w.AddNode("n", idleNode)
@@ -80,6 +81,8 @@ func TestDelayedCountsPausesAndStalls(t *testing.T) {
 	mustRun(t, w)
 }
 
+// World.Cause returns the ID of the event that caused an event, and the event's lane: the node and task in which it
+// happened.
 func TestCausesAreKnownDuringTheRun(t *testing.T) {
 	runOnOneNode(t, 3, func(w *World, env core.Env) {
 		w.RememberCauses(1000)

@@ -66,7 +66,7 @@ func (w *World) ObserveMessages(f func(Exchange)) { w.taps = append(w.taps, f) }
 
 // notifyMessageObservers passes a sent or received message to the functions that ObserveMessages has registered.
 func (e *env) notifyMessageObservers(m core.Message, received bool) {
-	e.noteEffect("sends a message")
+	e.noteEffect("sends a message") // fails the run if the task sends only because of a spurious wakeup
 	for _, tap := range e.world.taps {
 		e.world.callbackDepth++
 		tap(Exchange{e.node.name, e.incarnation, e.Now(), received, m})
@@ -119,7 +119,7 @@ func (w *World) finalScan() {
 // After calls f outside the nodes after d of virtual time. The trace shows the name. A run ends with its workloads, so
 // f may not be called; package simtest fails a test in which no run calls it.
 func (w *World) After(d time.Duration, name string, f func()) {
-	w.addPlan(plan{name: name})
+	w.addPlan(plan{name: name}) // records the callback as work that some run must reach
 	w.MaybeAfter(d, name, func() {
 		w.finishedWorkloads[plan{name: name}] = true
 		f()

@@ -11,8 +11,8 @@ type progress struct {
 	step  uint64
 	at    time.Duration
 	event uint64
-	// arrivals is the value of World.arrivals, which numbers the scheduled items, at that moment or up to patience/2
-	// later. Items up to this number may still unblock the workload.
+	// arrivals is the sequence number (World.arrivals) of the last item that was scheduled by that moment, or within
+	// half of the patience after it. Items up to this number may still unblock the workload.
 	arrivals uint64
 
 	// idleStep and idleAt are where the count of steps and time without progress begins: at that moment, or at the last

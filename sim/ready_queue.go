@@ -46,7 +46,8 @@ func (w *World) runPickedTask() bool {
 	return true
 }
 
-// add adds a ready task to the queue, in order of arrival: a timer got its arrival number when it was set.
+// add adds a ready task to the queue, and keeps the queue sorted by arrival number. The task may not belong at the end,
+// because a timer gets its arrival number when it is set, and not when it fires.
 func (l *readyQueue) add(it item) {
 	t := it.ticket.task
 	l.ready = append(l.ready, choice.Ready{Stream: &t.rankStream, N: t.rankStream.Draws() - 1, Arrival: it.arrival()})

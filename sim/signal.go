@@ -43,7 +43,8 @@ func (s *signal) Notify() {
 	s.NotifyUnordered()
 }
 
-// NotifyUnordered is Notify for package blocking. To the race detector, it does not order the waiter after the caller.
+// NotifyUnordered is Notify for package blocking. Unlike Notify, it creates no happens-before edge from the caller to
+// the waiter for the race detector.
 func (s *signal) NotifyUnordered() {
 	if detector.Built {
 		defer detector.Hide().Restore()

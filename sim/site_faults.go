@@ -33,7 +33,8 @@ type SiteFaults struct {
 	// production: "(*Server).start". No refusal is injected into a Put that they call, directly or through up to two
 	// other functions.
 	NeverFull []string
-	// Faults begin from StartAfter to Until, which count from InjectAtSites. Until 0 means 60 s after StartAfter.
+	// StartAfter and Until bound the period in which faults begin. Both are counted from the call of InjectAtSites. If
+	// Until is 0, the period ends 60 s after StartAfter.
 	StartAfter, Until time.Duration
 	// MaxDelay bounds the delay of a task or a message; 0 means 1 s. Node.Delayed includes the delays of tasks.
 	MaxDelay time.Duration

@@ -86,7 +86,9 @@ const ranks = 1 << 16
 // start makes a task of this node that is ready to run. parent is nil if the test itself starts the task.
 func (e *env) start(name string, parent *task, f func()) *task {
 	w := e.world
-	w.touch(w.resourceBit(&e.resource)) // a task's unique name depends on the node's earlier starts
+	// A task's unique name depends on the node's earlier starts. Record that this step uses the node's state, so that
+	// the search knows that the order of such steps matters.
+	w.touch(w.resourceBit(&e.resource))
 	full := e.uniqueTaskName(name)
 	label := e.label + "/" + full
 	lane := label

@@ -240,7 +240,7 @@ func TestInterleavingPointsAreThoseOfTheContract(t *testing.T) {
 		"Lock":  func(env core.Env) { env.NewLocker().Lock() },
 		"Sleep": func(env core.Env) { _ = env.Sleep(env.Context(), 0) },
 		"Wait":  func(env core.Env) { _ = env.NewSignal().Wait(env.Context(), 0) },
-		"Wait for what rang": func(env core.Env) {
+		"Wait after Notify": func(env core.Env) {
 			signal := env.NewSignal()
 			signal.Notify()
 			_ = signal.Wait(env.Context(), time.Hour)

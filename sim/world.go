@@ -27,17 +27,17 @@ type World struct {
 	step      uint64
 	event     uint64 // the current event: the cause of what follows from it
 	arrivals  uint64 // the number of items scheduled so far; it breaks ties in their order
-	resources uint64 // counts the resources that have got a bit; see resourceBit
+	resources uint64 // counts the shared resources that have a bit in a choice.Touched set
 	current   *task  // the task that runs, nil between tasks
 
 	loopGoroutine uintptr         // the goroutine of the event loop; 0 before and after the run
-	abort         chan<- *Failure // see giveUp
+	abort         chan<- *Failure // gets the failure if the run is aborted; see giveUp
 	probe         *probeClock     // nil except in a probe, a run that looks for uses of Go's own timers
 
 	needsAttention bool // something must be done before the next step
 	failure        *Failure
 	clockDueStep   uint64        // virtual time must have advanced before this step
-	quickCalls     int           // the calls of workloadRemains since it last went through all workloads
+	quickCalls     int           // how often workloadRemains has skipped its scan since the last full scan
 	nextBoundCheck time.Duration // no workload task can exceed its bound before this time
 	progress       progress      // when a workload task last made progress
 	patience       patience      // how long a workload may make no progress
@@ -51,7 +51,7 @@ type World struct {
 	blocked        *Failure    // set if the watchdog has aborted the World; no other field may be read then
 	prefetchSink   uint64      // a sink that keeps the reads of prefetch from being optimized away
 
-	wakeUpsBounded *bool // nil until boundsWakeUps is called
+	wakeUpsBounded *bool // whether Unlock wakes a limited number of waiters; nil until that is chosen
 
 	nodes         []*Node
 	byName        map[string]*Node
@@ -61,7 +61,7 @@ type World struct {
 	abandoned     []*task // tasks of crashed nodes, and at the end of the run all tasks; they are unwound later
 	coroutines    int     // number of coroutines made for this World so far
 	polledTasks   []*task // parked under a context whose end only polling detects
-	spare         *Spare  // Config.Spare, or the World's own Spare
+	spare         *Spare  // reusable coroutines and memory: Config.Spare, or the World's own
 	streams       map[streamKey]*choice.Stream
 	observers     []func(Observation)
 	scans         []*scan
@@ -73,13 +73,13 @@ type World struct {
 	aimers        []*aimer         // one for each kind of fault that is aimed at calls in this run
 	published     []publication    // the calls of core.Publish
 	taps          []func(Exchange) // the callbacks of ObserveMessages
-	rareState     rareState
+	rareState     rareState        // what this run has chosen about rare branches
 	warnings      []string
 	races         *raceWatch // nil without -race, or with Config.IgnoreDataRaces
 	hasFinerSteps bool       // tasks may be preempted at additional points; see maybeYield
 	callbackDepth int        // number of the test's callbacks that run within the current task
 
-	unchecked         Unchecked // the result of Unchecked, except for what is computed from plans
+	unchecked         Unchecked // what may hide a failure in this run; the method Unchecked adds unfinished plans
 	plans             []plan    // started workloads and callbacks of After: the keys of finishedWorkloads, in order
 	finishedWorkloads map[plan]bool
 }

@@ -8,8 +8,8 @@ import "github.com/windtunnel/windtunnel/sim/choice"
 type Spare struct {
 	idle    []*coroutine
 	items   []item         // the buffer of the World's queue of scheduled events
-	ready   []choice.Ready // with tickets, the buffers of its queue of ready tasks
-	tickets []*ticket      // a ticket is the handle by which a task is scheduled
+	ready   []choice.Ready // the buffer of the World's queue of ready tasks
+	tickets []*ticket      // that queue's second buffer; a ticket is the handle by which a task is scheduled
 }
 
 // lendTo passes the spare memory to a new World. Coroutines are taken as they are needed.

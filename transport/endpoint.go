@@ -100,8 +100,8 @@ func (e *endpoint) Place() string {
 
 func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error) {
 	e.node.exitIfDead()
-	e.node.perturb.delay()
+	e.node.perturb.delay() // may insert a random delay, to vary the order of goroutines in tests
 	from, m, err := e.inbox.take(ctx)
-	e.node.exitIfDead() // a death also closes the inbox, but must not look like a Close
+	e.node.exitIfDead() // a killed node also closes the inbox, but that must not look like a Close
 	return from, m, err
 }

@@ -36,7 +36,7 @@ func (in *inbox) put(from *conn, batch []core.Message) bool {
 		in.mu.Unlock()
 		return false
 	}
-	if from.fenced {
+	if from.fenced { // the connection has ended, or a newer connection has replaced it
 		in.mu.Unlock()
 		return false
 	}

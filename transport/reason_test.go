@@ -54,14 +54,14 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 		to   core.Address
 		want string
 	}{
-		"nobody": {e, gone.Addr(), "connection refused"},
-		"a name": {e, "worker-1", "not connected"},
+		"nobody listens":           {e, gone.Addr(), "connection refused"},
+		"an unconnected node name": {e, "worker-1", "not connected"},
 		"HTTP": {e, core.Address(web.Listener.Addr().String()), "the peer speaks HTTP, " +
 			"not the protocol of package transport"},
-		"TLS":     {e, core.Address(secure.Listener.Addr().String()), ""},
-		"silence": {hasty, rawServer(t, readAll), "no response within 50ms to the handshake"},
-		"closes":  {e, rawServer(t, func(net.Conn) {}), ""},
-		"a new node": {e, rawServer(t, func(s net.Conn) {
+		"TLS":            {e, core.Address(secure.Listener.Addr().String()), ""},
+		"silence":        {hasty, rawServer(t, readAll), "no response within 50ms to the handshake"},
+		"closes at once": {e, rawServer(t, func(net.Conn) {}), ""},
+		"a node of a later release": {e, rawServer(t, func(s net.Conn) {
 			_, _ = s.Write(rawHello(7, 9, 1, "new")) // a peer that speaks the protocol versions 7 to 9
 			readAll(s)
 		}), "node n speaks versions 2 to 2 of the protocol and node new 7 to 9: upgrade the earlier release"},

@@ -37,7 +37,7 @@ type failure struct {
 	Kind      string                `json:"kind"`
 	Key       string                `json:"key"`
 	Message   string                `json:"message"`
-	Store     *control.StoreFailure `json:"store"`
+	Store     *control.StoreFailure `json:"store"` // set if the check of an embedded store has failed
 	EndedNode string                `json:"ended_node"`
 	Times     int                   `json:"times"`
 	Disks     string                `json:"disks"` // the folder of the kept disks, relative to the package

@@ -125,5 +125,5 @@ func TestAcceptingAWrongResultOfATypeHidesNoOther(t *testing.T) {
 	require.Equal(t, 2, failed, out)
 	acceptAll()
 	out, failed = search("orders,invoices", "3")
-	require.Zero(t, failed, "one round is enough\n%s", out)
+	require.Zero(t, failed, "a single call of accept must cover both failures\n%s", out)
 }

@@ -169,6 +169,7 @@ func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
 		says string
 	}{
 		"nothing to send": {[]string{"run"}, 2, "--url"},
+		// The load comes from a job file or from flags, but not from both.
 		"both":            {[]string{"run", elsewhere, "--stages", "5/s:1s"}, 2, "leave out"},
 		"a bad rate":      {[]string{"run", "--url", "http://127.0.0.1:1", "--rate", "fast"}, 2, "--rate"},
 		"no port":         {[]string{"status", "j1", "--gate", "127.0.0.1"}, 2, "HOST:PORT"},
@@ -178,18 +179,18 @@ func TestMistakesAreReportedBeforeAnythingStarts(t *testing.T) {
 		"negative rate":   {[]string{"run", job("60/s", "-3/s")}, 2, "400/s"},
 		"no unit":         {[]string{"run", job("duration: 2s", "duration: 2")}, 2, "unit"},
 		// --report needs the built-in target.
-		"report of nobody": {[]string{"run", elsewhere, "--report", "x"}, 2, "builtin"},
-		"nobody at the gate": {[]string{"run", elsewhere,
+		"report, other target": {[]string{"run", elsewhere, "--report", "x"}, 2, "builtin"},
+		"no gate is listening": {[]string{"run", elsewhere,
 			"--gate", "127.0.0.1:1", "--connect", "300ms"}, 3, "127.0.0.1:1"},
-		"address in use":   {[]string{"gate", "--listen", taken}, 3, "in use"},
-		"cluster in use":   {[]string{"up", "--listen", taken}, 3, "in use"},
-		"no cores":         {[]string{"worker", "--name", "w", "--cores", "0"}, 2, "must be 1 to 65536"},
-		"too many fail":    {[]string{"target", "--fail", "2"}, 2, "must be 0 to 1"},
-		"only a port":      {[]string{"target", "--listen", "8080"}, 2, "HOST:PORT"},
-		"unknown flag":     {[]string{"gate", "--config", config}, 2, "listne"},
-		"unknown scenario": {[]string{"sim", "nothing"}, 2, "`windtunnel scenarios` lists all"},
-		"unknown strategy": {[]string{"sim", "--strategy", "luck"}, 2, "random"},
-		"no failure file":  {[]string{"replay", "missing.json"}, 2, "missing.json"},
+		"address in use":      {[]string{"gate", "--listen", taken}, 3, "in use"},
+		"up: address in use":  {[]string{"up", "--listen", taken}, 3, "in use"},
+		"no cores":            {[]string{"worker", "--name", "w", "--cores", "0"}, 2, "must be 1 to 65536"},
+		"failure rate over 1": {[]string{"target", "--fail", "2"}, 2, "must be 0 to 1"},
+		"only a port":         {[]string{"target", "--listen", "8080"}, 2, "HOST:PORT"},
+		"unknown flag":        {[]string{"gate", "--config", config}, 2, "listne"},
+		"unknown scenario":    {[]string{"sim", "nothing"}, 2, "`windtunnel scenarios` lists all"},
+		"unknown strategy":    {[]string{"sim", "--strategy", "luck"}, 2, "random"},
+		"no failure file":     {[]string{"replay", "missing.json"}, 2, "missing.json"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, out, problems := windtunnel(t, mistake.args...)

@@ -79,7 +79,7 @@ func truthCases() []truthCase {
 			job: `workflows: [{name: home, rate: 100/s, duration: 500ms, http: {url: /}}]`,
 		},
 		{
-			name: "users with steps, of whom some fail in the second", iterations: 20, paths: shop,
+			name: "users with steps, of whom some fail in the second step", iterations: 20, paths: shop,
 			require: "error_rate < 50%",
 			job:     `workflows: [{name: buy, rate: 40/s, duration: 500ms, ` + steps + `}]`,
 			answer: func(n int, r *http.Request) int {

@@ -59,6 +59,7 @@ func TestHelpListsTheFrameworkFirst(t *testing.T) {
 
 func TestDemoRefusesWhatItCannotRun(t *testing.T) {
 	t.Chdir(t.TempDir())
+	// The demo has no fault F10. The fault f4 exists, but its demo cannot start in an empty folder.
 	for fault, want := range map[string]int{"F10": exitcode.Usage, "f4": exitcode.NotStarted} {
 		c := &console.Console{Ctx: t.Context(), StopNow: t.Context(), Out: io.Discard, Err: io.Discard}
 		require.Equal(t, want, execute(c, []string{"demo", fault}), fault)

@@ -48,7 +48,7 @@ func recoverFromAFullEtcd(r *trial) {
 	r.awaitNextMessage(r.nodes["gate"])
 	r.awaitNextMessage(r.nodes["gate"])
 	r.runScript(r.command())
-	r.losesNothing(id, 0)
+	r.losesNothing(id, 0) // the job still runs, and counts every request that the target has received
 }
 
 func recoverFromNoMajority(r *trial) {
@@ -103,7 +103,7 @@ func recoverFromALostMajority(r *trial) {
 	r.runScript(r.command())
 	require.Contains(r.t, r.restoreEtcd(etcd), id)
 	r.restart("gate")
-	r.endWithoutTheirJobs(running)
+	r.endWithoutTheirJobs(running) // the client reports that its job is lost, and writes a partial result
 	r.worksAgain()
 	r.stillHas(ended, requests)
 }

@@ -60,7 +60,7 @@ func releasedCommandLine(t *testing.T, release string) (names map[string][]strin
 
 func TestCommandsAndFlagsOfTheReleasedVersionAreThere(t *testing.T) {
 	now := flagsByCommand(t)
-	if need.Record() != "" {
+	if need.Record() != "" { // With -record FOLDER, the test writes the sample file for this version.
 		data, err := json.MarshalIndent(now, "", "  ")
 		require.NoError(t, err)
 		require.NoError(t, os.MkdirAll(need.Record(), 0o755))

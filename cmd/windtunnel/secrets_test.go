@@ -335,7 +335,7 @@ func (s *leakSearch) races() {
 	s.run(exitcode.OK, "accept", file, "--reason=known", "--no-replay")
 }
 
-// with runs the commands that search a Go test which has a server of --with.
+// with runs the commands that search a Go test for which the flag --with starts a Redis server.
 func (s *leakSearch) with() {
 	need.Redis(s)
 	s.copyInputs("with")

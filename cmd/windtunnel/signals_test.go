@@ -40,8 +40,8 @@ func TestARunThatIsEndedWritesItsResult(t *testing.T) {
 			}
 			return s.Process.Signal(syscall.SIGTERM)
 		},
-		"its terminal is closed":       func(s *runningCommand) error { return s.Process.Signal(syscall.SIGHUP) },
-		"its reader, head, has enough": func(s *runningCommand) error { return s.stdout.Close() },
+		"its terminal is closed":    func(s *runningCommand) error { return s.Process.Signal(syscall.SIGHUP) },
+		"its output pipe is closed": func(s *runningCommand) error { return s.stdout.Close() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -80,7 +80,7 @@ func TestAKilledRunLeavesNoTargetBehind(t *testing.T) {
 	run := startCommand(t, "run", endlessJob(t), "--report", report)
 	run.awaitElapsed(0)
 	require.NoError(t, run.Process.Kill())
-	_ = run.Wait() // its error output closes when the last process that holds it ends: the target
+	_ = run.Wait() // Wait returns when the run's stderr closes, which the target holds open until it ends
 	require.True(t, readTargetReport(t, report).Complete, "the target ended by itself")
 }
 
@@ -93,11 +93,11 @@ func TestOutputsAreCheckedBeforeAnyLoadIsSent(t *testing.T) {
 		args []string
 		says string
 	}{
-		"no folder":       {[]string{"--out", filepath.Join(folder, "no", "r.json")}, "no such file or directory"},
-		"a folder":        {[]string{"--report", folder}, "is a folder"},
-		"one file twice":  {[]string{"--out", one, "--report", one}, "both name"},
-		"the job file":    {[]string{"--out", job}, "would overwrite"},
-		"two to the pipe": {[]string{"--out", "-", "--report", "-"}, "both name"},
+		"no folder":      {[]string{"--out", filepath.Join(folder, "no", "r.json")}, "no such file or directory"},
+		"a folder":       {[]string{"--report", folder}, "is a folder"},
+		"one file twice": {[]string{"--out", one, "--report", one}, "both name"},
+		"the job file":   {[]string{"--out", job}, "would overwrite"},
+		"both to stdout": {[]string{"--out", "-", "--report", "-"}, "both name"},
 	} {
 		code, out, problems := windtunnel(t, append([]string{"run", job}, c.args...)...)
 		require.Equal(t, exitcode.Usage, code, name)

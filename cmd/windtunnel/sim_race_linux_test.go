@@ -23,7 +23,7 @@ func TestSimFindsAndReplaysADroppedLock(t *testing.T) {
 	require.NoError(t, err)
 	expect := func(code int, want string, args ...string) {
 		c := command(t, args...)
-		c.Dir = "." // in the clone
+		c.Dir = "." // run in this repository, whose source the overlay changes
 		c.Env = append(c.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -overlay="+overlay)
 		printed, _ := c.CombinedOutput()
 		require.Contains(t, string(printed), want)

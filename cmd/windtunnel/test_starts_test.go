@@ -12,6 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
+// In testdata/starts, TestStart fails after a race in package initialization. TestDate has a race that it reaches only
+// if a certificate, dated by $ISSUED, is valid. $WORKER makes the package start a goroutine in init.
 func TestFailuresThatNeedInitializationRacesOrThePresentDateReplay(t *testing.T) {
 	find, now := searchIn(t, "testdata/starts"), time.Now().Format(time.RFC3339)
 	t.Setenv("ISSUED", now)

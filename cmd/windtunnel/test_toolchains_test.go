@@ -92,7 +92,7 @@ func TestEachFileThatGoTestCompilesIsInstrumented(t *testing.T) {
 		"tags": {flags: "-tags=racy", files: sourceTree{
 			"seat/a.go": "//go:build racy\n" + racySeat, "seat/b.go": "//go:build !racy\n" + harmlessSeat,
 		}},
-		"other output":   {flags: "-cover -coverpkg=all -json -trimpath", files: sourceTree{"seat/a.go": racySeat}},
+		"output flags":   {flags: "-cover -coverpkg=all -json -trimpath", files: sourceTree{"seat/a.go": racySeat}},
 		"linked module":  {folder: "../link", files: sourceTree{"seat/a.go": racySeat, "../link": "-> the hall"}},
 		"linked package": {files: sourceTree{"../seat/a.go": racySeat, "seat": "-> ../seat"}},
 		"hidden folder": {files: sourceTree{

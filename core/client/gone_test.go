@@ -148,6 +148,8 @@ func TestResultSoFarHasTheCausesInEachWorkflowAndDatacenter(t *testing.T) {
 	require.Equal(t, "connection refused", result.Workflows[0].CausesIn("b")[0].Name)
 }
 
+// An interim adds up a job's windows for ResultSoFar. It keeps the recent windows separately, because the gate may
+// still revise them. windowOf(k, r) returns revision r of window k.
 func TestWindowsInResultSoFarCountOnceHoweverOldTheyAre(t *testing.T) {
 	var m interim
 	total := uint64(0)

@@ -22,7 +22,9 @@ import (
 )
 
 // playExact runs two scripts once, in a World in which no task is delayed: gate acts as a fake gate, and user calls the
-// client, which is s.underTest. The client takes the given rare branches.
+// client, which is s.underTest. The client takes the given rare branches. In a script, window(n) and status(n) return
+// push number n with a window or a status, and s.subscribedAfter has, for each subscription, the number of the push
+// after which it begins.
 func playExact(t *testing.T, gate func(s *stage), user func(s *stage, env core.Env), rare ...string) {
 	t.Helper()
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, func(r *check.Run) {
@@ -289,16 +291,16 @@ func TestAWindowThatGrowsByARevisionEvictsEarlierRecentWindows(t *testing.T) {
 func TestEachEndOfASessionIsNoted(t *testing.T) {
 	for name, c := range map[string]struct {
 		happen func(s *stage)
-		want   []int         // How often GateGone, Unfollowed and NotFinished are noted.
+		want   []int         // how often each of the facts GateGone, Unfollowed and NotFinished is noted
 		after  time.Duration // the expected silence of the gate when the session ends
 	}{
 		"the gate is gone": {func(s *stage) {
 			s.world.Partition([]string{"g"}, []string{"c"})
 		}, []int{1, 1, 0}, 45 * time.Second},
-		// How often each fact is noted: GateGone (the gate was silent for too long), Unfollowed (the session has
-		// stopped subscribing) and NotFinished (the gate no longer knows the job).
-		"the job is gone": {func(s *stage) { s.forgotJob = true }, []int{0, 0, 1}, 5 * time.Second},
-		"it is another's": {func(s *stage) { s.foreignJob = true }, []int{0, 1, 0}, 5 * time.Second},
+		// GateGone says that the gate was silent for too long, Unfollowed that the session has stopped subscribing, and
+		// NotFinished that the gate no longer knows the job.
+		"the job is gone":             {func(s *stage) { s.forgotJob = true }, []int{0, 0, 1}, 5 * time.Second},
+		"another client owns the job": {func(s *stage) { s.foreignJob = true }, []int{0, 1, 0}, 5 * time.Second},
 	} {
 		playExact(t, c.happen, func(s *stage, env core.Env) {
 			s.underTest.config.CallTimeout = time.Second

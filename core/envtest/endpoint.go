@@ -7,7 +7,9 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// endpointChecks returns the checks that every implementation of core.Env must pass for its endpoints.
+// endpointChecks returns the checks that every implementation of core.Env must pass for its endpoints. Each script
+// returns the nodes of its check, and uses the helpers of a kit. Among these, mustRefuse requires a send error which
+// guarantees that the message was not delivered.
 func endpointChecks() []check {
 	return []check{
 		{name: "AddressInUseIsReported", script: addressInUse},

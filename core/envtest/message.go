@@ -6,6 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
+// messageChecks returns the checks of sending and receiving messages. In their scripts, k.twoNodes runs one function on
+// node a and another on node b, and k.mustBe requires that an error matches the expected one.
 func messageChecks() []check {
 	return []check{
 		{name: "AnswerToFromUsesTheExistingConnection", script: answerToFrom},

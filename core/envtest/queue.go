@@ -16,8 +16,8 @@ const (
 	bulkTries = 1 << 15 // far more than any queue in a test holds
 )
 
-// fill sends Low messages to a peer that receives none until the queue is full, and returns how many were
-// accepted.
+// fill sends messages of low priority to a peer that receives none, until the queue is full. It returns how many were
+// accepted. A kit has the helpers that the checks use.
 func (k *kit) fill(e core.Endpoint, to core.Address) int {
 	k.Helper()
 	body := make([]byte, bulkSize)

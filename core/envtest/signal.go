@@ -23,12 +23,12 @@ func signalChecks() []check {
 func remembersOneNotification(k *kit) []Node {
 	return oneNode(func(env core.Env) {
 		signal := env.NewSignal()
-		k.mustBe(signal.Wait(background(), 0), core.ErrElapsed, "a look at a new signal")
+		k.mustBe(signal.Wait(background(), 0), core.ErrElapsed, "a wait of 0 on a new signal")
 		signal.Notify()
 		signal.Notify()
 		k.mustBe(signal.Wait(background(), core.Forever), nil, "a wait after two notifications")
 		k.mustBe(signal.Wait(background(), 0), core.ErrElapsed, "a second wait after two notifications")
-		k.mustBe(signal.Wait(background(), -time.Second), core.ErrElapsed, "a wait for less than nothing")
+		k.mustBe(signal.Wait(background(), -time.Second), core.ErrElapsed, "a wait of negative length")
 	})
 }
 
@@ -97,7 +97,7 @@ func coincidence(k *kit) []Node {
 			answer.Notify()
 		}
 		notifier.wait(env)
-		k.mustBe(signal.Wait(background(), 0), core.ErrElapsed, "a look after the last round")
+		k.mustBe(signal.Wait(background(), 0), core.ErrElapsed, "a wait of 0 after the last round")
 	})
 }
 

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// taskChecks returns the checks of tasks, locks and randomness that every implementation of core.Env must pass.
+// taskChecks returns the checks of tasks, locks and randomness that every implementation of core.Env must pass. Each
+// script returns the nodes to run, and gets a kit, which has assertions and can crash or stop nodes.
 func taskChecks() []check {
 	return []check{
 		{name: "LockExcludes", script: lockExcludes},
@@ -101,7 +102,8 @@ func randIsSafeForAllTasks(k *kit) []Node {
 	})
 }
 
-// rareIsOneAnswer checks that Rare returns the same result for all nodes and tasks, at every call.
+// rareIsOneAnswer checks that Rare, which decides whether a run takes a rare branch, returns the same result for all
+// nodes and tasks, at every call.
 func rareIsOneAnswer(k *kit) []Node {
 	points := []string{"p/1", "p/2", "p/3", "p/4", "p/5", "p/6"}
 	query := func(env core.Env) (answers []bool) {

@@ -238,10 +238,11 @@ func (f WindowTaken) AppendText(b []byte) []byte {
 // ResultIn: a datacenter's result arrived. Verdict says how the gate judged it.
 type ResultIn struct {
 	Job, Workflow, Datacenter string
-	Token, Incarnation, Count uint64 // the sender's fencing token; the result number is (Incarnation, Count)
+	// Token is the sender's fencing token. The pair (Incarnation, Count) numbers the result.
+	Token, Incarnation, Count uint64
 	Send, Digest              uint64 // the number of the attempt to send the result, and a hash of its content
-	// "new", "duplicate" (resent), "network" (duplicated in transit), "changed", "superseded", "conflict" or "stale
-	// token"
+	// Verdict is "new", "duplicate" (resent), "network" (duplicated in transit), "changed", "superseded", "conflict" or
+	// "stale token".
 	Verdict string
 }
 

@@ -16,7 +16,8 @@ import (
 )
 
 // submit accepts a job that a client submits, or recognises a repeated submission by its idempotency key. The key, the
-// job and its first status are stored in one step, before the response is sent.
+// job and its first status are stored in one step, before the response is sent. The receiver t is the state of the gate
+// while it leads.
 func (t *term) submit(from core.Address, in *protocol.Submit, r rpc.Responder) {
 	spec, err := t.config.completeSpec(in.Spec)
 	err = cmp.Or(err, job.CheckName("key", in.Key), checkUnattended(in.CancelUnattended))

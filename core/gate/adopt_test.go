@@ -33,7 +33,7 @@ func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 					spec.Workflows = append(spec.Workflows, w)
 				}
 			})
-			s.adoptionsLost = 3
+			s.adoptionsLost = 3 // the next three requests to adopt are lost
 			s.register(8)
 			s.sleep(time.Minute)
 			require.Greater(r, len(s.adopted), 1, "the shares do not fit in one message")
@@ -97,6 +97,7 @@ func TestAJobThatEndsWhileAManagerRegistersIsHandedOver(t *testing.T) {
 			var named []string
 			s.observe = func(event any) {
 				if f, is := event.(fact.State); is && f.To == protocol.JobCancelled {
+					// requireAdoption returns the jobs that the gate names to a manager that registers now.
 					named = s.underTest.term.Load().requireAdoption("dc", false)
 				}
 			}

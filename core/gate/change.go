@@ -25,6 +25,7 @@ func (t *term) admitChange(d *driver, spec *protocol.JobSpec) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	rights, wanted := t.config.rightsOfJob(d.owner), highestRate(*spec)
+	// d.Group is the group of clients to which the job's owner belongs. Its members share one budget.
 	_, all := t.usage(d.Group)
 	others := all - d.highestRate()
 	if d.Group != "" && rights.Rate > 0 && wanted > d.highestRate() && others+wanted > float64(rights.Rate) {

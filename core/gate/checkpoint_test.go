@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// In these tests, runScriptOn runs a script against a gate whose ledger is on disk. The stage s plays both manager and
-// client, and s.jobEnds has the gate's requests to end a job. With Faults.Full at 1000 (per thousand), every write
-// finds the disk full.
+// In these tests, runScriptOn runs a script against a gate whose ledger is on disk. The script's argument s, a stage,
+// acts as both manager and client, and s.jobEnds has the gate's requests to end a job. With Faults.Full at 1000 (per
+// thousand), every write finds the disk full.
 func TestAManagerLearnsThatTheLedgerCannotBeWritten(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		disk := &memory.Disk{}

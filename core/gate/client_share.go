@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// maxShare limits what a client, or its group, may use of the gate to this many times the capacity that is still free.
-// One flooding client gets 3/4 of the capacity, two get 3/7 each, and there is always room for other clients.
+// maxShare limits what a client, or its group, may use of the gate: at most maxShare times the capacity that is still
+// free. One flooding client gets 3/4 of the capacity, two get 3/7 each, and there is always room for other clients.
 const maxShare = 3
 
 // checkShare returns an error if a group of clients may not submit a job now, because it has used up its share: of the

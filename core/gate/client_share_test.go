@@ -27,7 +27,7 @@ func TestAClientLeavesRoomForOthers(t *testing.T) {
 	}{
 		"jobs that run or wait": {active: 16, kept: plenty, alone: 12, two: 3, refusal: "has 12 of the 16 jobs"},
 		"jobs that are kept":    {active: plenty, kept: 20, alone: 15, two: 4, refusal: "has 15 of the 20 jobs"},
-		"the only place":        {active: 1, kept: plenty, alone: 1, two: 0, refusal: "has 1 of the 1 jobs"},
+		"room for only one job": {active: 1, kept: plenty, alone: 1, two: 0, refusal: "has 1 of the 1 jobs"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {

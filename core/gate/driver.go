@@ -121,7 +121,7 @@ func (d *driver) step(l queuedEvent) (effects job.Effects) {
 			}
 		}
 	})
-	d.rules.stepped(l, &effects)
+	d.rules.stepped(l, &effects)       // rules checks invariants and obligations in simulations
 	for _, s := range effects.Starts { // groups of workflows to add to the gate's queue
 		beginStart(d.handle, s, d.restoredAt)
 	}
@@ -152,6 +152,7 @@ func (d *driver) step(l queuedEvent) (effects job.Effects) {
 // calls to managers, stay held back.
 func (d *driver) refuseUnstored(promises []promise) {
 	for i := range promises {
+		// Unstored is the error with which such a request fails.
 		if p := &promises[i]; p.Unstored != nil {
 			d.rules.fulfilled(*p)
 			p.to.Fail(p.Unstored)
@@ -227,6 +228,7 @@ func (d *driver) call(c job.Call) {
 			}
 		}
 		d.locked(func() {
+			// Adopter is the incarnation of a new manager that these requests have asked to take the job over.
 			if c.Adopter != 0 && c.Adopter == d.members.leaders[c.Datacenter].Incarnation {
 				d.unadopted = slices.DeleteFunc(d.unadopted, func(other string) bool { return other == c.Datacenter })
 			}

@@ -188,7 +188,8 @@ func (r *driverRules) stepped(l queuedEvent, effects *job.Effects) {
 			r.oweNotice(n, l.event)
 		}
 	}
-	// A manager that relays entries is owed no response: it gets one-way marks instead.
+	// l.from is the sender of the event. If it is a relayer, a manager that relays entries, it is owed no response: the
+	// gate acknowledges the entries with marks, in separate messages.
 	if _, marks := l.from.(relayer); l.from != nil && !marks && effects.Refusal == nil {
 		to := l.from
 		r.askers = append(r.askers, to)
@@ -282,7 +283,8 @@ func (r *driverRules) subscribed(s *subscription, has uint64) {
 	s.rules.Owe(core.Obligation{
 		Name: "a subscribed client gets every stored push, until a call to it fails", Subject: d.ID,
 		Done: func() bool { return f.stale || f.failed && !isSubscribed() },
-		// A gap that also covers pushes which are not stored yet waits for the next checkpoint.
+		// The client must have each push up to sendLimit. A gap is a push that stands for dropped pushes. If it also
+		// covers pushes which are not stored yet, it waits for the next checkpoint.
 		Served: func() bool { return d.job.Accounting().Pushes.Count(f.has, d.feed.sendLimit) == 0 && isSubscribed() },
 	})
 }

@@ -20,7 +20,7 @@ type election struct {
 	ctx    context.Context // ends when the gate has stopped
 	stop   context.CancelFunc
 	rules  *leaseRules // invariant checks; nil in production
-	// Points to Gate.stops, the cancellations that the ledger may not have yet.
+	// stops points to Gate.stops, the cancellations that the ledger may not have yet.
 	stops    *stopBook
 	until    atomic.Int64                     // core.Instant at which the gate stops leading unless it renews the lease
 	leader   atomic.Pointer[ledger.Candidate] // the other gate that leads, as far as is known
@@ -97,7 +97,7 @@ func (e *election) renew() {
 	case holder == e.self:
 		e.until.Store(int64(sent.Add(e.length / 100 * (100 - leaseMargin))))
 	default:
-		e.stops.expire(sent)
+		e.stops.expire(sent) // The leader gets these cancellations from clients or managers.
 		e.until.Store(0)
 		if before := e.leader.Swap(&holder); before == nil || *before != holder {
 			e.logHolder(holder)

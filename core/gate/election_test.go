@@ -39,7 +39,7 @@ func (l *leased) Lease(_ context.Context, c ledger.Candidate, _ time.Duration) (
 
 func (l *leased) Release(context.Context, ledger.Candidate) error { return nil }
 
-// If the gate fake repeating its requests to adopt a job, a manager that has switched to the next gate could adopt an
+// If the gate kept repeating its requests to adopt a job, a manager that has switched to the next gate could adopt an
 // outdated state of the job.
 func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
@@ -55,10 +55,11 @@ func TestAGateRepeatsNoRequestOnceItsLeaseMayHaveEnded(t *testing.T) {
 			s.job() // submits a job
 			const many = 10_000
 			s.adoptionsLost = many // this many adoption requests get no response; each request counts it down
-			s.register(8)
+			s.register(8)          // registers a manager; 8 identifies its process
 			s.sleep(defaultLease)
 			require.Less(r, s.adoptionsLost, many)
 			lease.leaseLost = true
+			// The gate stops leading leaseMargin percent before its lease expires. Sleep until just after that.
 			s.sleep(lease.renewedAt.Add(defaultLease*(100-leaseMargin)/100 + 100*time.Millisecond).Sub(s.env.Now()))
 			before := s.adoptionsLost
 			s.sleep(defaultLease)

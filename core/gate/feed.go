@@ -21,7 +21,7 @@ type subscription struct {
 	rules   core.Rules // checks invariants in simulations; nil in production
 	sent    uint64     // the last push number that the client has acknowledged
 	epoch   uint64     // raised when the client subscribes again, so that a response to an earlier push is ignored
-	dropped bool       // the gate has dropped it to limit idle subscriptions; see dropIdle
+	dropped bool       // the gate has ended this subscription, to limit the number of idle subscriptions; see dropIdle
 }
 
 // allow lets the pushes up to a number be sent.

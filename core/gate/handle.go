@@ -24,7 +24,7 @@ type handle struct {
 	queue.Job
 	owner owner
 	clock stats.Clock     // wall time at acceptance, advanced by the monotonic clock
-	life  context.Context // ends when the job is forgotten, and with it all the job's tasks
+	life  context.Context // ends when the gate forgets the job; all the job's tasks end with it
 	end   context.CancelFunc
 	rules *driverRules
 
@@ -101,7 +101,7 @@ func (a *answer) Reply(m wire.Message) { a.body = m; a.done.Open() }
 // Fail implements asker.
 func (a *answer) Fail(err error) { a.err = err; a.done.Open() }
 
-// ask queues an event, however long that takes, and returns its response.
+// ask queues an event, retrying for as long as the queue is full, and returns its response.
 func (h *handle) ask(event job.Event) (wire.Message, error) {
 	a := &answer{done: core.NewLatch(h.env)}
 	for !h.send(event, a) {

@@ -117,7 +117,7 @@ var incidents = []struct {
 		require.ErrorIs(s.run, s.send(protocol.MethodKept, &protocol.KeptRequest{}), rpc.NotFound)
 	}, counts{}, nil},
 	{"a displaced manager returns", func(s *stage, job string, _ *memory.Disk) {
-		s.register(8)
+		s.register(8) // The argument identifies a manager process. Process 8 displaces process 7.
 		require.True(s.run, s.register(7).Standby)
 		beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 7}
 		require.ErrorIs(s.run, s.send(protocol.MethodManagerHeartbeat, beat), rpc.NotFound)

@@ -18,7 +18,7 @@ type key struct {
 	dropped bool // its job is forgotten; the key has not expired yet
 }
 
-// find returns the key that has this name, and an owner for which belongsTo returns true.
+// find returns the key that has this name, and an owner for which isOwn returns true.
 func (k *keys) find(name string, isOwn func(owner) bool) (found store.Key, known bool) {
 	for i := range *k {
 		if entry := &(*k)[i]; entry.Name == name && isOwn(owner{entry.Owner, entry.Team}) {

@@ -105,6 +105,7 @@ func TestAClosedAttemptHasOneSuccessor(t *testing.T) {
 			require.ErrorIs(r, err, rpc.Conflict, "the first attempt is still open")
 			closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, request)
 			require.NoError(r, err)
+			// Next says that a successor may be requested, and Left is the time until the plan ends.
 			require.True(r, closed.Next)
 			require.InDelta(r, 2*time.Second, closed.Left, float64(300*time.Millisecond))
 			first, err := next("v")
@@ -265,6 +266,7 @@ func TestAWorkflowStartsAfterItsDependenciesAndGetsTheirValues(t *testing.T) {
 				load.Value{Name: "not a name", Value: "x"}, load.Value{Name: "sent", Value: "a lie"})
 			require.Len(r, s.dispatched, 3)
 			require.Equal(r, "http://target/t1", s.dispatched[2].Workflow.Target.URL)
+			// Context is the version of the values that the job's workflows have provided.
 			require.EqualValues(r, 1, s.status(job).Context)
 			s.state(job, "browse", protocol.EndCompleted)
 			s.state(job, "order", protocol.EndCompleted)
@@ -311,6 +313,7 @@ func TestANewManagerAdoptsTheJobsOfItsPredecessor(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		runScript(r, nil, func(s *stage) {
 			job := s.job().Job
+			// The argument of register identifies the manager's process. Adopt lists the jobs that it must take over.
 			require.Empty(r, s.register(7).Adopt, "the same manager has registered again")
 			require.Equal(r, []string{job}, s.register(8).Adopt)
 			s.sleep(time.Second)
@@ -375,8 +378,8 @@ func TestNoStartWaitsForAJobThatHasEnded(t *testing.T) {
 	})
 }
 
-// sendEntry sends the gate a stream's entry with a number. It counts n requests, and earlier entries have counted
-// before.
+// sendEntry sends the gate the entry of a stream that has the given number. The argument n is the number of requests in
+// this entry, and before is the number of requests in all earlier entries.
 func (s *stage) sendEntry(stream stats.Stream, number, before, n uint64) {
 	var sketch stats.Sketch
 	for range n {

@@ -41,6 +41,7 @@ func (t *term) leave() {
 	t.locked(func() { t.leaving, t.stopRequested = true, t.env.Now() })
 	var stop role.Shutdown
 	stop.Begin(t.env.Now(), t.config.StopWithin)
+	// wait polls until left, which describes the remaining work, returns "", or until over says that the time is up.
 	wait := func(over func(core.Instant) bool, left func() string) {
 		for what := left(); what != "" && !over(t.env.Now()); what = left() {
 			stop.Report(t.env, what)

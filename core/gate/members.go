@@ -18,32 +18,33 @@ import (
 // members is the gate's table of managers: the leader of each datacenter, ordered by the datacenter's name. It is
 // guarded by the lock of the gate's current term.
 type members struct {
-	silence         time.Duration // minimum time without a message after which a manager counts as absent
-	managers        []*manager
-	leaders         map[string]job.Manager // what jobs know of the managers; never changed, only replaced
-	lastIncarnation uint64                 // the number of incarnations (manager processes) registered so far
-	earlierTerms    uint64                 // upper bound of the terms that earlier gate processes have given out
-	stored          map[string]*manager    // by datacenter: managers in the ledger that have not registered here
-	before          []string               // the datacenters of the ledger when the gate began to lead
-	began           core.Instant           // when the gate began to lead
-	vacancy         time.Duration          // from the previous gate's last sign of life until began
+	silence  time.Duration // minimum time without a message after which a manager counts as absent
+	managers []*manager
+	// The view of the managers that jobs read, by datacenter; never changed, only replaced.
+	leaders         map[string]job.Manager
+	lastIncarnation uint64              // the number of incarnations (manager processes) registered so far
+	earlierTerms    uint64              // upper bound of the terms that earlier gate processes have given out
+	stored          map[string]*manager // by datacenter: managers in the ledger that have not registered here
+	before          []string            // the datacenters of the ledger when the gate began to lead
+	began           core.Instant        // when the gate began to lead
+	vacancy         time.Duration       // from the previous gate's last sign of life until began
 }
 
 // manager is what the gate knows of the manager that leads in a datacenter.
 type manager struct {
-	datacenter string
-	leadership
+	datacenter       string
+	leadership                    // which manager process leads, and in which term; it provides Boot and Term
 	address          core.Address // where responses and calls to it go
 	incarnation      uint64
 	lastMessage      core.Instant
 	heartbeat        time.Duration // interval of its heartbeats; 0 if it did not report one
 	level            backpressure.Level
-	cores, free      uint32           // its workers' total and unallocated cores
-	jobFormatVersion uint32           // the newest version of the job format that it understands
-	leaving          bool             // it accepts no new work
-	arrival          jobclock.Arrival // when its last heartbeat arrived
-	profile          *job.ManagerProfile
-	absence          absence // the latest interval in which it was absent
+	cores, free      uint32              // its workers' total and unallocated cores
+	jobFormatVersion uint32              // the newest version of the job format that it understands
+	leaving          bool                // it accepts no new work
+	arrival          jobclock.Arrival    // when its last heartbeat arrived
+	profile          *job.ManagerProfile // the details of the manager that go into the record of an incident
+	absence          absence             // the latest interval in which it was absent
 }
 
 // recordCores records the cores in a heartbeat. It returns true when a queued workflow that did not fit before may fit
@@ -94,6 +95,7 @@ func (m *members) register(from core.Address, hello protocol.ManagerHello, now c
 		x.incarnation, x.level, x.leaving = m.lastIncarnation, backpressure.None, false
 	}
 	x.address, x.lastMessage, x.heartbeat, x.cores = from, now, hello.Heartbeat, hello.Cores
+	// Edition is the protocol's name for the version of the job format.
 	x.jobFormatVersion, x.arrival = hello.Edition, jobclock.Arrival{Stamp: hello.Stamp, At: now}
 	m.publish(x)
 	return x

@@ -23,7 +23,7 @@ import (
 
 // fewSeeds sets a small number of seeds. That is enough here, because the gate's tasks have little logic, and package
 // scenarios tests the protocol.
-var fewSeeds = simtest.Options{Seeds: need.Of(6, 20)}
+var fewSeeds = simtest.Options{Seeds: need.Of(6, 20)} // 6 in quick tests, otherwise 20
 
 const gateAt = core.Address("g:1")
 
@@ -132,6 +132,7 @@ func (s *stage) play(r *check.Run, world sim.Config, disk *memory.Disk, change f
 		s.addHandlers()
 		env.Go("serve", func() { _ = s.node.Serve(env.Context()) })
 		script(s)
+		// The gate must neither poll nor leave the contexts of timeouts uncancelled.
 		require.NoError(r, s.recorder.CheckNoWaste(w.Now()))
 	})
 	require.Nil(r, w.Run())

@@ -47,6 +47,7 @@ func TestAGateIsReadyWhileItsLedgerCanBeWritten(t *testing.T) {
 }
 
 func TestAGateThatStandsByIsReadyWhileItsLedgerAnswers(t *testing.T) {
+	// withJobs passes a gate without jobs, as a term: the state that a gate has while it leads.
 	withJobs(t, 0, func(r *check.Run, env core.Env, alone *term, _ []*driver) {
 		g := &Gate{env: env}
 		g.term.Store(alone)
@@ -129,6 +130,7 @@ func TestAListShowsWhenWaitingJobsWillProbablyStart(t *testing.T) {
 	})
 }
 
+// The criteria of a job say how its client judges the result. The gate only stores them.
 func TestAStatusHasTheCriteriaOfItsJob(t *testing.T) {
 	for _, ledgered := range []bool{inMemory, withLedger} {
 		runExactScript(t, ledgered, nil, func(r *check.Run, s *stage, _ *memory.Disk) {

@@ -17,6 +17,8 @@ import (
 // happened to a job, so that the simulator can recreate it. Call recordProfile while x still describes the datacenter's
 // previous registration.
 func (m *members) recordProfile(x *manager, hello *protocol.ManagerHello, now core.Instant) {
+	// If a gate last responded to the manager before this gate began to lead, the time since then is an upper bound of
+	// m.vacancy, the time without a leading gate.
 	if answered := now.Add(-hello.GateSilence); hello.GateSilence > 0 && answered < m.began {
 		m.vacancy = min(m.vacancy, m.began.Sub(answered))
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// A gate that leaked a little of a budget at each refusal would refuse everything after a day.
+// A budget is a limit on what jobs may use at a gate, such as memory for their specifications. A gate that leaked a
+// little of a budget at each refusal would refuse everything after a day.
 func TestARefusedSubmissionUsesNoBudget(t *testing.T) {
 	for _, refusal := range []struct {
 		why   string                                            // a part of the expected error
@@ -33,6 +34,7 @@ func TestARefusedSubmissionUsesNoBudget(t *testing.T) {
 		}},
 	} {
 		t.Run(refusal.why, func(t *testing.T) {
+			// withJobs runs the function with a leading gate, g, which has no jobs yet.
 			withJobs(t, 0, func(r *check.Run, _ core.Env, g *term, _ []*driver) {
 				submit := func(in protocol.Submit, owner string) error {
 					spec, err := g.config.completeSpec(in.Spec)

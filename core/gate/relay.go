@@ -49,6 +49,7 @@ func (t *term) relay(_ core.Address, in *protocol.Relay, r rpc.Responder) {
 		}
 		d.sendEntries(entries, from)
 	}
+	// Complete has hints that all workers of a job have reported up to some window.
 	for i := range in.Complete {
 		if d := t.find(in.Complete[i].Job); d != nil {
 			d.sendEntries(job.Entries{Datacenter: in.Datacenter, Complete: &in.Complete[i]}, from)

@@ -40,8 +40,8 @@ func TestAManagerMayRepeatAllThatItReports(t *testing.T) {
 			twice(func(bool) {
 				closed, err := call[protocol.StreamClosed](s, protocol.MethodStreamClose, closing)
 				require.NoError(r, err)
-				require.Equal(r, uint64(1), closed.At)
-				require.True(r, closed.Next) // a successor may be requested
+				require.Equal(r, uint64(1), closed.At) // the stream was closed after entry 1
+				require.True(r, closed.Next)           // a successor may be requested
 			})
 			twice(func(bool) {
 				_, err := call[protocol.Taken](s, protocol.MethodStreamRefused, &protocol.Refused{

@@ -39,6 +39,7 @@ func (t *term) claim(l ledger.Ledger) (err error) {
 	}
 	t.boot = cmp.Or(all.Gate.Boot, t.boot) // Keep the previous gate's boot ID.
 	for _, stored := range all.Keys {
+		// dropped says that the gate no longer has the job of this idempotency key.
 		t.keys = append(t.keys, key{Key: stored, since: t.env.Now(), dropped: true})
 	}
 	for _, found := range all.Jobs {

@@ -138,7 +138,7 @@ func TestARestartedGateEndsACancelledJobInItsDatacenters(t *testing.T) {
 			s.cancel(job)
 			s.gate.Crash()
 			s.sleep(2 * DefaultConfig().CancelWait)
-			s.jobEnds = nil
+			s.jobEnds = nil // the notices of ended jobs that the gate has sent to the manager
 			s.gate.Restart()
 			s.sleep(time.Second)
 			require.Equal(r, protocol.JobCompleting, s.status(job).State)

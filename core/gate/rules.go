@@ -65,6 +65,7 @@ func newLeaseRules(e *election) *leaseRules {
 		return nil
 	}
 	r := &leaseRules{e: e}
+	// The gate believes that its lease lasts until e.until. beforeLeaseCall records how long the ledger has granted it.
 	r.Check(e.ctx, e.env, nil, func() { r.BelievesUpTo(&r.Leader, duty.Leased, e.until.Load()) })
 	return r
 }
@@ -93,7 +94,7 @@ func (r *rules) check() {
 	}
 	t, active, bytes := r.t, 0, 0
 	for _, d := range t.order { // all jobs, in the order of their acceptance
-		active, bytes = active+min(d.specBytes, 1), bytes+d.specBytes
+		active, bytes = active+min(d.specBytes, 1), bytes+d.specBytes // specBytes is 0 once a job has ended
 	}
 	if used := t.budgets.specs.used.Load(); active != t.budgets.active || int64(bytes) != used {
 		r.Fail("the budgets count the jobs that have not ended",

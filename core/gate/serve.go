@@ -81,6 +81,8 @@ func (t *term) cancelJob(_ core.Address, in *protocol.Cancel, r rpc.Responder) {
 		r.Fail(rpc.Errorf(rpc.Invalid, "cancel of %s: a reason of %d bytes, at most %d", in.Job,
 			len(in.Reason), maxReason))
 	default:
+		// If the gate has a ledger (t.writer) that does not have the job's stop yet, also keep the cancellation in
+		// t.stops, the list of cancellations that the ledger may lack.
 		if t.writer != nil && !d.stopStored.Load() {
 			order := t.config.orderOf(in, r.Peer())
 			order.Permitted = true

@@ -111,7 +111,8 @@ type asker interface {
 
 // replyNoSuchJob responds that there is no such job, once it is certain that no other gate leads.
 func (s *services) replyNoSuchJob(id string, to asker) {
-	// Promise calls the function once the ledger has confirmed this gate's claim, or fails if the ledger is failing.
+	// Promise calls the function once the ledger has confirmed that no other gate has taken it over. It returns an
+	// error if the ledger is failing.
 	if err := s.writer.Promise(nil, func() { to.Fail(rpc.Errorf(rpc.NotFound, "job %q", id)) }); err != nil {
 		to.Fail(err)
 	}

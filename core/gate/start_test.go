@@ -19,6 +19,8 @@ import (
 func TestADatacenterThatSendsHeartbeatsIsNotGivenUp(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		lives := check.Draw(r, "its manager sends heartbeats", true, false)
+		// runScript runs the function against a gate. Its stage plays the gate's client and the manager of datacenter
+		// "dc".
 		runScript(r, func(c *Config) { c.DispatchTimeout = time.Second }, func(s *stage) {
 			s.dispatchesLost = 8
 			s.dispatchesFail = check.Draw(r, "the dispatches fail at once", true, false)

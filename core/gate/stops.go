@@ -145,7 +145,8 @@ func (t *term) applyStops(orders *stops.List) (settled *stops.List) {
 	})
 }
 
-// unstoredStops obeys the gate's own orders, and returns the orders that managers must keep because the ledger fails.
+// unstoredStops applies the orders that this gate has received. While the ledger cannot be written, it returns the
+// orders that are not stored yet, which the managers must then keep.
 func (t *term) unstoredStops() *stops.List {
 	t.stops.remove(t.applyStops(t.stops.list()))
 	if _, err := t.writer.Failure(); err == nil {

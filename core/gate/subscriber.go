@@ -56,8 +56,9 @@ func subscribe(h *handle, client core.Address, after uint64) error {
 }
 
 // dropIdle drops the oldest idle subscription, one that has all pushes, if there are maxIdle idle subscriptions. Each
-// `windtunnel list` reads the results of ended jobs, and without a further push the gate never learns that this client
-// is gone. A client that is still there subscribes again.
+// `windtunnel list` subscribes to ended jobs to read their results, and without a further push the gate never learns
+// that this client is gone. A client that is still there subscribes again. A feed holds the subscriptions of one job,
+// and its sendLimit is the number of the last push that may be sent.
 func (f *feed) dropIdle() {
 	idle := slices.DeleteFunc(slices.Clone(f.subscriptions), func(s *subscription) bool { return s.sent < f.sendLimit })
 	if len(idle) >= maxIdle {

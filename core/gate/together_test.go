@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// parallel submits a job with one workflow for each given number of cores, and returns its ID. The datacenter has four
-// cores.
+// parallel submits a job with one workflow for each given number of cores, and returns its ID. The stage is the
+// scripted peer that acts as the client and the manager of the gate under test. Its datacenter has four cores.
 func (s *stage) parallel(cores ...uint32) string {
 	return s.submit("k", func(spec *protocol.JobSpec) {
 		w := spec.Workflows[0]
@@ -27,7 +27,7 @@ func (s *stage) parallel(cores ...uint32) string {
 func TestWorkflowsThatDoNotWaitForEachOtherStartTogether(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		runScript(r, nil, func(s *stage) {
-			s.observe = func(any) { s.noRoom = len(s.dispatched) >= 2 } // The datacenter refuses the third.
+			s.observe = func(any) { s.noRoom = len(s.dispatched) >= 2 } // The datacenter refuses the third workflow.
 			job := s.parallel(1, 2, 1)
 			s.observe = nil
 			require.Equal(r, "b", s.dispatched[0].Workflow.Name, "b needs cores of its own, so it goes first")

@@ -24,7 +24,7 @@ func checkIteration(at string, w *protocol.WorkflowSpec) error {
 		}
 	}
 	table := &iteration.Rows
-	if w.Plan.Closed && iteration.RowPerUser() {
+	if w.Plan.Closed && iteration.RowPerUser() { // A closed plan has a number of users instead of a rate.
 		if users := w.Plan.Users(); table.Once && !table.IsZero() && users > table.Count {
 			return errorAt(at+".data.repeat", "only %d of %d users would have a row: add rows, or let them repeat",
 				table.Count, users)
@@ -60,7 +60,7 @@ func stepField(workflow string, i int) string { return fmt.Sprintf("%s.steps[%d]
 // checkIteration refuses a placeholder in the requests of workflow i that will have no value. The receiver knows which
 // workflows complete before workflow i, and so can provide values to it.
 func (o *order) checkIteration(i int, iteration *load.Iteration) error {
-	for n, v := range iteration.Defined {
+	for n, v := range iteration.Defined { // the values that the job file defines under the key "values"
 		before := load.Iteration{
 			Rows: iteration.Rows, Defined: iteration.Defined[:n], Generated: iteration.Generated,
 		}

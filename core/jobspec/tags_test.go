@@ -19,7 +19,7 @@ func TestTagsCannotUseReservedNames(t *testing.T) {
 		"workflows[1].tags.a: 257 bytes":     {{Name: "a", Value: strings.Repeat("x", 257)}},
 		"workflows[1].tags: 17 of them":      make([]load.Tag, 17),
 	} {
-		spec := chain(2)
+		spec := chain(2) // a valid job with two workflows
 		spec.Workflows[1].Tags = tags
 		if err := jobspec.Validate(&spec); want == "" {
 			require.NoError(t, err)

@@ -81,13 +81,13 @@ func (p Plan) Paused() bool { return p.Changed() && p.Changes[len(p.Changes)-1].
 func (p Plan) MaxBefore(n int, elapsed time.Duration) uint64 {
 	s, end := newSchedule(p), min(elapsed, p.Duration)
 	if len(s.pieces) == 0 || end <= 0 {
-		return s.due(elapsed - 1)
+		return s.due(elapsed - 1) // the number of arrivals before elapsed
 	}
 	last, highest := s.pieceBefore(end), uint64(0)
 	for i := min(n, last); i <= last; i++ {
 		highest = max(highest, s.pieces[i].whole(end))
 	}
-	return s.countInPart(highest)
+	return s.countInPart(highest) // this worker's share of that many arrivals of the whole plan
 }
 
 // afterPause returns the first time, at or after elapsed, that is not in a pause. It is the Duration if the pause has

@@ -35,6 +35,7 @@ func (t *Tally) keepExample(step string, sample *Sample) {
 		failure.Cause.Example = sample.Err.Error()
 	}
 	s := t.lock()
+	// measuredFully selects the tally of the requests that are outside the warm-up and have a response time.
 	s.tallies[measuredFully].Failures.Merge(stats.Failures{failure})
 	s.mu.Unlock()
 }
@@ -99,7 +100,7 @@ func (e *Exchange) mask(secrets *redact.Secrets) *Exchange {
 	}
 	shown := *e
 	shown.URL = secrets.Mask(e.URL)
-	shown.Before = e.Before.mask(secrets)
+	shown.Before = e.Before.mask(secrets) // Before is the exchange that redirected to this request
 	for _, content := range []*stats.Content{&shown.Request, &shown.Answer} {
 		content.Body = secrets.Mask(content.Body)
 		content.Headers = slices.Clone(content.Headers)

@@ -49,9 +49,9 @@ func (t Target) FillIteration(lookup func(name string) (string, bool)) (filled T
 	return t.FillStep(asValueLookup(lookup))
 }
 
-// FillStep is like Fill for the requests of an Iteration, and also fills their Checks and Provide. A name may be any
-// text, because the column titles of a data file are names. So anything that looks like a placeholder counts as one,
-// and is not sent by mistake; write "${!" to send a literal "${".
+// FillStep is like Fill for the requests of an Iteration. It also fills their Checks, and their Provide entries, which
+// select values from a response. A name may be any text, because the column titles of a data file are names. So
+// anything that looks like a placeholder counts as one, and is not sent by mistake; write "${!" to send a literal "${".
 func (t Target) FillStep(lookup func(name string) (Value, bool)) (filled Target, missing string) {
 	f := filler{parse: placeholderOfIteration, lookup: lookup}
 	f.request(&t)

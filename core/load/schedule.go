@@ -6,7 +6,7 @@ import (
 )
 
 // Arrivals returns the total number of arrivals of this plan. If the plan is one part of a split plan, only the
-// arrivals of that part count. It returns 0 if the plan is Uncounted.
+// arrivals of that part count. It returns 0 if the number depends on how fast the target responds; see Uncounted.
 func (p Plan) Arrivals() uint64 { return newSchedule(p).arrivals() }
 
 // Due returns the schedule position at an elapsed time: how many arrivals are due by then, that instant included.
@@ -121,7 +121,8 @@ func (c *curve) fraction(point uint64) uint128 {
 // Number returns the number that arrival i of this part has in the whole workflow, counted from First. No other part
 // has an arrival with that number, and it stays the same if another worker takes over this part.
 func (p Plan) Number(i uint64) uint64 {
-	// Shares has the splits that have led to this part. A Mixed split is over workflows, so it does not count here.
+	// Shares has the splits that have led to this part. A Mixed split divides a plan among several workflows, so it
+	// does not affect the numbers within one workflow.
 	for k := len(p.Shares) - 1; k >= 0 && !p.Shares[k].Mixed; k-- {
 		i = p.Shares[k].position(i)
 	}

@@ -23,6 +23,8 @@ func (r *play) runUsers(ctx context.Context) error {
 		if !waiting && len(r.inFlight) == 0 {
 			return nil
 		}
+		// stopped is the reason to stop, if there is one: the context has ended, the script makes the engine fail, or
+		// the engine's assignment, r.a, may send no more requests.
 		stopped := context.Cause(ctx)
 		if r.mustFail() {
 			stopped = ErrBroken
@@ -38,6 +40,7 @@ func (r *play) runUsers(ctx context.Context) error {
 		if !ok {
 			return nil
 		}
+		// lookForChanges may bring the wake time forward, to poll for changes of the plan.
 		wait := max(r.Step, r.lookForChanges(&crowd.plan, next).Sub(now))
 		r.wakesAt = now.Add(wait)
 		_ = r.env.Sleep(ctx, wait) // the loop checks whether the context has ended
@@ -55,6 +58,7 @@ func (r *play) playUsers(crowd *Crowd, now core.Instant, mayStart bool) {
 			crowd.Ended(sample.User, max(sample.End, sample.Planned.Add(minIteration)))
 		case mayStart && waiting && next.Planned <= now:
 			crowd.Take()
+			// An iteration that became due after the planned wake time was delayed by the node, so it is sent late.
 			sent := next.Planned
 			if sent > r.wakesAt {
 				sent = now

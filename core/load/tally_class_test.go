@@ -19,13 +19,13 @@ func TestWhatIsMeasuredOfARequest(t *testing.T) {
 		sample         Sample
 		counted, timed uint64 // 1 if the measured statistics count the request, and 1 if they have its time
 	}{
-		"planned in the warm-up":   {Sample{Planned: -1, Sent: second, End: 9 * second, Status: 200}, 0, 0},
-		"planned at its end":       {Sample{End: ms, Status: 200}, 1, 1},
-		"an error of the target":   {Sample{End: ms, Outcome: stats.Failed, Status: 503}, 1, 1},
-		"refused":                  {Sample{End: ms, Outcome: stats.Failed}, 1, 0},
-		"closed at once":           {Sample{End: ms, Outcome: stats.Unknown}, 1, 0},
-		"closed after a long wait": {Sample{End: 2 * second, Outcome: stats.Unknown}, 1, 1},
-		"a short timeout":          {Sample{End: ms, Outcome: stats.Unknown, Cause: CauseTimeout}, 1, 1},
+		"planned in the warm-up":    {Sample{Planned: -1, Sent: second, End: 9 * second, Status: 200}, 0, 0},
+		"planned after the warm-up": {Sample{End: ms, Status: 200}, 1, 1},
+		"an error of the target":    {Sample{End: ms, Outcome: stats.Failed, Status: 503}, 1, 1},
+		"refused":                   {Sample{End: ms, Outcome: stats.Failed}, 1, 0},
+		"closed at once":            {Sample{End: ms, Outcome: stats.Unknown}, 1, 0},
+		"closed after a long wait":  {Sample{End: 2 * second, Outcome: stats.Unknown}, 1, 1},
+		"a short timeout":           {Sample{End: ms, Outcome: stats.Unknown, Cause: CauseTimeout}, 1, 1},
 	} {
 		tally, drained := Tally{Now: func() core.Instant { return 0 }}, stats.Tally{}
 		for _, s := range []Sample{{Status: 200}, c.sample} {

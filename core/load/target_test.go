@@ -112,7 +112,7 @@ func TestAFilledTargetIsCheckedOnlyWherePlaceholdersCanBe(t *testing.T) {
 	header := load.Header{Name: "A", Value: "b"}
 	for name, c := range map[string]struct {
 		change          func(*load.Target)
-		filled, content bool // valid for ValidateFilled and ValidateContent
+		filled, content bool // whether ValidateFilled and ValidateContent (headers and body only) accept it
 	}{
 		"timeout":      {func(x *load.Target) { x.Timeout = -1 }, true, true},
 		"method":       {func(x *load.Target) { x.Method = "G T" }, false, true},

@@ -156,9 +156,10 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 	a.cores.Store(shard.Cores)
 	a.rules = m.rules.ofAttempt(a)
 	switch {
-	case given.Closed:
+	case given.Closed: // The attempt was closed before its final entry.
 		a.beganAt = m.env.Now().Add(-given.Elapsed)
 		a.state, a.end, a.reason = stateClosing, protocol.EndLost, "an earlier manager gave it up"
+		// Next says that a successor may run the rest of the plan, and Left is the time until the plan ends.
 		if given.Next {
 			a.stoppedAt = m.stoppedBy(a)
 			m.awaitSuccessor(a, given.Left)
@@ -166,7 +167,7 @@ func (m *Manager) adoptAttempt(s *share, shard protocol.Shard, given protocol.Ad
 			a.apply(attemptEnds)
 		}
 		return a
-	case given.Final:
+	case given.Final: // The gate has applied the attempt's final entry.
 		a.origin, a.applied = adoptedEnded, true
 	default:
 		a = m.allocateCores(s, shard, given.Attempt.Attempt, adopted)

@@ -171,8 +171,9 @@ func TestAWorkerThatDoesNotComeBackToARestartedManagerIsLost(t *testing.T) {
 	set := stage{noWorker: true, adopt: []string{"j"}, next: true, left: time.Minute}
 	runScript(t, set, func(r *check.Run, s *stage) {
 		adopted := s.adoption()
-		adopted.Shares[0].Attempts[0].Final = true
+		adopted.Shares[0].Attempts[0].Final = true // the gate has the attempt's last entry
 		adopted.Shares[0].Attempts[1].Closed = check.Draw(r, "it was closed before", true, false)
+		// Next allows a successor for the attempt, and Left is the time that is left of its plan.
 		adopted.Shares[0].Attempts[1].Next, adopted.Shares[0].Attempts[1].Left = true, time.Minute
 		s.adoptNow(adopted)
 		s.addSecondWorker(2) // registers a second worker, with two cores

@@ -73,8 +73,9 @@ func (m *Manager) inherit(j *job, x *member) {
 	}
 }
 
-// inheritAdopted calls inherit for the attempts that this manager has adopted from an earlier manager, if they shared
-// the cores of an attempt that has since ended.
+// inheritAdopted gives free cores to attempts that this manager has adopted (taken over) from an earlier manager. Such
+// an attempt may have shared the cores of another attempt that has ended since, so that its job no longer holds any
+// cores on the worker.
 func (m *Manager) inheritAdopted() {
 	for _, j := range m.jobs {
 		for a := range j.attempts() {

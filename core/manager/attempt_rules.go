@@ -49,6 +49,7 @@ func (r *attemptRules) changed(from attemptState) {
 	if x := r.m.workerOf(a); x != nil && from.mayRun() && a.end == protocol.EndLeft && x.acceptsWork() {
 		r.Fail("a worker that has left an attempt gets no other", "%v was left, but %v accepts work", a, x)
 	}
+	// Config.WorkersEnded says that the previous manager's workers are known to have ended with it.
 	if a.origin == adopted && from.mayRun() && a.end == protocol.EndLost && !r.m.config.WorkersEnded {
 		if until := r.m.leadsSince.Add(r.m.config.giveUp()); r.m.env.Now() < until &&
 			!r.calls.Peer(a.shard.Incarnation).Has(duty.Heard) {
@@ -58,6 +59,8 @@ func (r *attemptRules) changed(from attemptState) {
 	}
 	switch state {
 	case stateStarting, stateQueried:
+		// A duty.Owed is a call that the named task must make. Is recognizes that call, Awaited holds until its
+		// response is handled, and Needless holds once nobody needs the response.
 		r.calls.Owe(r, duty.Owed{
 			Name: "a worker is asked to run its attempt", Task: "run/" + name, Awaited: stays,
 			Is:       duty.Where(func(in *protocol.Run) bool { return in.Stream == a.stream }),
@@ -70,6 +73,7 @@ func (r *attemptRules) changed(from attemptState) {
 			Needless: j.forgotten,
 		})
 	case stateFinished:
+		// Done reports that an obligation is met, and Served that a task or a timer is working on it.
 		r.Owe(core.Obligation{
 			Name: "the gate gets the last entries of an attempt, or closes it", Subject: name,
 			Done: func() bool { return !stays() || a.applied }, Served: r.watchesWorker,

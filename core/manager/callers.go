@@ -7,8 +7,9 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// callers records since when workers have been calling a manager that does not lead. They do so only while their leader
-// does not respond. The manager's task writes it, and the task that sends heartbeats to the gate reads it.
+// callers records since when workers have been calling a manager that does not lead. Workers do so only while their
+// leader does not respond. The manager's task writes these times, and the task that sends heartbeats to the gate reads
+// them.
 type callers struct{ first, last atomic.Int64 } // core.Instant; 0: no worker has called
 
 // callerHeartbeats is a duration, in heartbeat intervals. Workers that have not called for this long have found a

@@ -38,7 +38,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 		return nil, rpc.Errorf(rpc.Invalid, "dispatch of %q with %d cores", in.Job, in.Workflow.Cores)
 	case in.Owner == nil: // the gate's release is too old: all supported releases set Owner
 		return nil, rpc.Errorf(rpc.Invalid, "%v", protocol.Unsupported("the gate"))
-	case j != nil && in.Token < j.token:
+	case j != nil && in.Token < j.token: // the gate's fencing token is stale
 		return nil, m.refuseStaleToken(j, in.Token)
 	case j != nil && j.cancelled, m.stops.orders.Load().Stops(in.Job, in.Owner):
 		return &protocol.Split{Cancelled: true}, nil
@@ -53,11 +53,13 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 	if err := m.unready(); err != nil {
 		return nil, err
 	}
-	// The gate then calls again, addressed to this incarnation of the manager.
+	// Refuse a request that names another incarnation of the manager. The gate then calls again with this incarnation.
 	if m.checkReceiver(in.GateBoot, in.Manager) != nil {
 		return nil, rpc.Errorf(rpc.Busy, "job %s: another manager of %s was meant", in.Job, m.config.Datacenter)
 	}
-	m.inheritAdopted() // Attempts adopted from an earlier manager get the cores of ended attempts that they shared.
+	// An attempt that was adopted from an earlier manager may have shared the cores of another attempt. If that other
+	// attempt has ended, give the adopted attempt cores of its own before any go to this request.
+	m.inheritAdopted()
 	// edition is the version of the job format that the workflow needs, and key is the setting that needs it.
 	edition, key := in.Workflow.Needs()
 	shards := m.place(j, &in.Workflow, edition)
@@ -174,7 +176,7 @@ func (m *Manager) runAll(s *share, opened []protocol.Attempt) {
 		switch {
 		case !isOpen:
 		case a.origin == adopted && m.workerOf(a) == nil:
-			a.apply(workerAwaited) // see resume and giveUpAwaited
+			a.apply(workerAwaited) // wait for its worker to register with this manager
 		default:
 			m.run(a, runRequested)
 		}

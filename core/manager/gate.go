@@ -40,8 +40,8 @@ func (m *Manager) gateLoop() {
 		if announces { // also after an error: a gate that is gone must not delay the shutdown
 			m.commands.MustDo(func() { m.shutdownAnnounced = true })
 		}
-		// Ignore a refused connection: that gate is down, so it has no cancellations to pass on, and another gate may
-		// lead.
+		// leaderless means that a gate may be alive, but none leads. A refused connection says nothing about that: that
+		// gate is down, so it has no cancellations to pass on, and another gate may lead.
 		if err == nil || errors.Is(err, rpc.StandBy) || errors.Is(err, rpc.Busy) || errors.Is(err, core.ErrIndefinite) {
 			m.stops.leaderless.Store(err != nil)
 		}
@@ -93,6 +93,8 @@ func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol
 	gate.answeredAt, gate.failedCalls = sent, 0
 	m.gateAnsweredAt.Store(int64(sent))
 	m.roundTrips.Add(sent, m.env.Now())
+	// Take compares the gate's clock with this machine's clock, and returns the time for which this machine was
+	// suspended.
 	if lost := gate.watch.Take(hello.Pulse, sent, m.env.Now()); lost > 0 {
 		m.env.Log().Warn(jobclock.DescribeLoss(lost))
 		m.suspendedFor.Add(int64(lost))

@@ -35,7 +35,8 @@ func (m *Manager) register(_ core.Address, in *protocol.WorkerHello, r rpc.Respo
 // name when that ping was sent, or 0 before the ping.
 func (m *Manager) admit(in *protocol.WorkerHello, r rpc.Responder, outlived uint64) {
 	if err := m.refuse(in.Worker, in.Incarnation, in.Several); err != nil {
-		// Stops are orders to cancel jobs that no gate has stored yet. Managers and workers pass them on to each other.
+		// Stops are orders to cancel jobs. Until a gate has stored such an order, managers and workers pass it on to
+		// each other.
 		m.sendStops(r.Caller())
 		r.Fail(err)
 		return
@@ -112,6 +113,7 @@ func (m *Manager) heartbeat(_ core.Address, in *protocol.WorkerHeartbeat, r rpc.
 // its measurements must be accepted once the gate is back.
 func (m *Manager) refuse(worker string, incarnation uint64, several bool) error {
 	if err := m.refuseWorkers(several); err != nil {
+		// callers tracks since when workers have been calling this manager in vain.
 		m.callers.add(m.env.Now(), m.config.Heartbeat)
 		if x := m.members.find(worker); x != nil && x.incarnation == incarnation {
 			x.receivedAt = m.env.Now()
@@ -148,7 +150,8 @@ func (m *Manager) recordClockOffset(x *member, offset time.Duration) {
 
 // reply returns the response to a worker's registration or heartbeat. x is nil if the worker is unknown.
 func (m *Manager) reply(x *member) *protocol.ManagerReply {
-	// Silence is how long the worker may run load without an acknowledged heartbeat. Pulse has this manager's monotonic
+	// Silence is how long the worker may run load without an acknowledged heartbeat. Times has the clock readings of
+	// the jobs whose attempts on this worker were started by an earlier manager. Pulse has this manager's monotonic
 	// clock, and the time for which its machine was suspended (Lost).
 	return &protocol.ManagerReply{
 		Datacenter: m.config.Datacenter, Level: m.levelNow(), Unknown: x == nil, NoGate: m.standing.gateLost,
@@ -182,7 +185,9 @@ func (m *Manager) updateHealth(now core.Instant) {
 	for _, x := range gone {
 		m.giveUp(x, "no heartbeat for "+m.config.giveUp().String())
 	}
-	m.giveUpAwaited(now) // adopted attempts whose workers have not registered in time
+	// GiveUpAwaited gives up the attempts that an earlier manager has started, if their workers have not registered
+	// with this manager in time.
+	m.giveUpAwaited(now)
 	m.dropUnusedUploads(now)
 	m.publish()
 }

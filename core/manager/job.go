@@ -122,8 +122,8 @@ func (j *job) extend(deadline core.Instant) bool {
 	return later
 }
 
-// storeOpenRequest stores an Open request for a share that is yet to be adopted, unless a request with more changes is
-// already stored.
+// storeOpenRequest stores an Open request for a share that is yet to be adopted. It replaces a stored request only if
+// the new request gives the share up, or has more changes of the plan.
 func (j *job) storeOpenRequest(in *protocol.Open) {
 	i := slices.IndexFunc(j.earlyOpens, func(o *protocol.Open) bool { return o.Workflow == in.Workflow })
 	if i < 0 {

@@ -61,6 +61,7 @@ func (s *share) resultTaken() bool {
 	if !s.job.ended() && slices.ContainsFunc(s.attempts, (*attempt).unconfirmed) {
 		return false // Its last entries may arrive after an attempt's end, and this manager must relay them.
 	}
-	// Count is the version of the result, and taken is the highest version that the gate has acknowledged.
+	// s.result.current.Count is the version of the share's result, and s.result.taken is the highest version that the
+	// gate has acknowledged.
 	return s.allEnded() && s.result.exists && s.result.taken == s.result.current.Count
 }

@@ -20,7 +20,7 @@ const surelyStoppedAfter = 16500 * time.Millisecond
 
 // runScript runs a script under several seeds, each time on a copy of the given stage. A stage is a manager and a peer
 // that acts as its gate and its worker "w". With stage.next, the gate allows a successor for a closed attempt, and
-// stage.left is the time that is left of the plan. The worker sends heartbeats while stage.workerAlive is set, and
+// stage.left is the remaining time of the plan. The worker sends heartbeats while stage.workerAlive is set, and
 // stage.answered is when it sent the last heartbeat that was acknowledged.
 func runScript(t *testing.T, set stage, script func(r *check.Run, s *stage)) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
@@ -56,7 +56,7 @@ func TestASuccessorUsesTheManagersElapsedTimeIfTheGatesClockIsBehind(t *testing.
 func TestAnotherWorkerRunsTheRestOfALostWorkersPlan(t *testing.T) {
 	runScript(t, stage{next: true, left: time.Minute}, func(r *check.Run, s *stage) {
 		s.addSecondWorker(4)
-		s.start("j", 2) // one core each: the script sees both as shard 0
+		s.start("j", 2) // the job needs two cores, but the fake gate opens only shard 0, on worker "w"
 		s.sleep(4 * time.Second)
 		s.workerAlive = false
 		s.sleep(20 * time.Second)

@@ -441,7 +441,7 @@ func TestAWorkerThatDiesAfterTheEndMayHaveKeptItsLastEntry(t *testing.T) {
 				require.Equal(r, protocol.EndCompleted, last.State)
 			} else {
 				require.Equal(r, protocol.EndLost, last.State)
-				require.Equal(r, uint64(2), last.Count)
+				require.Equal(r, uint64(2), last.Count) // the revision number of the result
 			}
 		})
 	})

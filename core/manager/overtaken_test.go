@@ -96,7 +96,7 @@ func TestNoLoadStartsWhileWorkersAreToldThatThereIsNoGate(t *testing.T) {
 		s.start("j", 1)
 		s.gateSilent = true
 		s.sleep(35 * time.Second)
-		s.reportCutOff()
+		s.reportCutOff() // the worker reports that it has stopped the attempt early, after losing its manager
 		s.sleep(3 * time.Second)
 		require.Len(r, s.nextRequests, 1, "the gate responds to other calls")
 		require.True(r, s.heartbeat().NoGate)

@@ -36,7 +36,7 @@ func TestARefusedDispatchTakesNothing(t *testing.T) {
 				s.start("j", 1) // of two cores
 				before := s.underTest.describeAllocations()
 				for range 3 {
-					in := dispatchOf("k", 1, 5)
+					in := dispatchOf("k", 1, 5) // job "k", one core, fencing token 5
 					refusal.cause(in)
 					_, err := call[protocol.Split](s, protocol.MethodDispatch, in)
 					require.ErrorIs(r, err, refusal.code)

@@ -143,8 +143,10 @@ func (m *Manager) flush(now core.Instant) {
 	}
 	out.relay.Reports = m.relay.take(maxEntries)
 	out.relay.Times = m.timesOf(out.relay.Reports, now)
-	if len(m.relay.reports) == 0 { // the buffer is empty, so the "complete through" hints overtake no report
+	if len(m.relay.reports) == 0 {
 		m.relay.urgent = false
+		// These hints say through which window all workers have reported. The buffer is empty, so they overtake no
+		// report.
 		out.relay.Complete = m.complete()
 	}
 	m.relay.sending = m.relays.Put(core.Publish(m.env, out)) // never full: no other relay is being sent

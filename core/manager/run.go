@@ -26,6 +26,7 @@ func (m *Manager) run(a *attempt, e attemptEvent) {
 	if m.standing.gateLost {
 		m.wakeGate.Notify() // a gate has opened this attempt, so a gate is reachable again
 	}
+	// A share is given up when the gate no longer waits for it; its load must then stop.
 	to, changes, wasGivenUp := x.address, len(a.share.planChanges()), a.share.givenUp.Load()
 	m.env.Go("run/"+a.stream.String(), func() {
 		how, deadline, err := m.callRun(a, x, to)
@@ -50,6 +51,7 @@ func (a *attempt) request(now core.Instant) *protocol.Run {
 		Silence: a.share.split.Silence, Ahead: a.ahead, Measure: a.share.measure, Owner: a.share.job.owner.Load(),
 	}
 	r.Plan.Changes, r.GivenUp = a.share.planChanges(), a.share.givenUp.Load()
+	// adoptedEnded means that an earlier manager allocated the attempt, and that the gate already has its last entry.
 	if a.origin == adoptedEnded || a.share.job.ended() || r.GivenUp {
 		r.Deadline = min(r.Deadline, 0)
 	}
@@ -77,7 +79,8 @@ func (m *Manager) callRun(
 			}
 			return nil
 		})
-		// Build the request after the upload of the target, because its times and its heartbeat stamp must be current.
+		// Build the request only after Preload has uploaded the target's description, because the request's times must
+		// be current. So must its Stamp, which identifies the worker's newest heartbeat.
 		ctx, cancel, err := m.node.Preload(ctx, to, core.Normal, &a.share.workflow.Target)
 		defer cancel()
 		if err != nil {

@@ -19,6 +19,7 @@ func (s *stage) heartbeat() protocol.ManagerReply {
 	return reply
 }
 
+// The timeout is 30 s, and it starts again for each silence of the gate.
 func TestLoadStopsWhenTheGateIsSilentForItsTimeoutEachTime(t *testing.T) {
 	runScript(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)

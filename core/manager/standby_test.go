@@ -53,7 +53,7 @@ func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
 		s.start("j", 2)
 		require.Equal(r, uint64(1), s.heartbeat().Term)
 		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 3, Term: 3, Adopt: []string{"j"}}
-		s.managerReplaced = true
+		s.managerReplaced = true // the gate knows another manager, and refuses this manager's heartbeats
 		s.sleep(2 * time.Second)
 		s.managerReplaced = false
 		s.sleep(2 * time.Second)
@@ -65,7 +65,7 @@ func TestAManagerThatLeadsAgainKnowsNothingFromBefore(t *testing.T) {
 		s.adoptNow(s.adoption())
 		s.sleep(time.Second)
 		require.Len(r, s.runs, runs+2, "the manager asks for the state of both attempts")
-		require.Empty(r, s.closeTimes)
+		require.Empty(r, s.closeTimes) // no attempt was closed
 	})
 }
 

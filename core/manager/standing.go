@@ -11,7 +11,7 @@ const (
 )
 
 // standing is the state of a manager towards the gate. The task that talks to the gate and the manager's main task each
-// have a copy. The first of them applies each event, and then passes it to the main task.
+// have a copy. The task that talks to the gate applies each event first, and then passes it to the main task.
 type standing struct {
 	phase    phase
 	gateLost bool // the gate has not responded for GateTimeout, so load stops; in any phase

@@ -15,6 +15,7 @@ import (
 
 // An order is a job cancellation (stops.Order). The manager accepts it from a worker only with a gate's signature.
 func TestAWorkerPassesOnOnlyOrdersThatAGateHasSigned(t *testing.T) {
+	// playExact runs a script once, without delays. A stage is a manager with a scripted gate and worker.
 	playExact(t, stage{}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		peer := s.peer

@@ -8,11 +8,13 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// timing is what workers need to count a job's requests in the right windows.
+// timing is what workers need to count a job's requests in the right windows. The gate sends a reading of the job's
+// clock, which refers to one of the manager's heartbeats. That heartbeat is identified by its stamp: the time at which
+// the manager sent it.
 type timing struct {
 	clock  jobclock.Bounds // the job's clock, as an earliest and a latest time
 	warmUp time.Duration
-	stamp  core.Instant // when the manager sent the heartbeat to which the gate's reading of the clock refers
+	stamp  core.Instant // the stamp of the heartbeat to which the reading refers
 	// lead is how far advanceClockTo has advanced the clock. advanceJobClocks subtracts it, so that no suspension of
 	// this machine is corrected twice.
 	lead time.Duration

@@ -12,8 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// The test is about the job's clock. The gate's reading is an hour ahead of the workers. The manager follows the gate
-// only if the reading is Measured, which it is not after a restart of the gate.
+// The gate's reading of the job's clock is an hour ahead of the workers' reading. The manager follows the gate only if
+// that reading is marked as Measured, which it is not after a restart of the gate. playExact runs a script once,
+// without delays, on a stage: a manager with a scripted gate and worker.
 func TestANewManagerBelievesItsWorkersRatherThanARestartedGate(t *testing.T) {
 	for _, isMeasured := range []bool{false, true} {
 		playExact(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {

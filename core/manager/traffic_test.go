@@ -20,8 +20,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// notify sends a one-way message to the manager. The tests in this file play the manager's gate and its worker "w" by a
-// stage; see node_test.go.
+// notify sends a one-way message to the manager.
+//
+// The tests in this file use a stage (see node_test.go), which runs the manager under test, and acts as its gate and as
+// its worker "w". playExact runs a script once on a stage, without delays, so that the script can expect exact times.
 func (s *stage) notify(method string, message wire.Message) {
 	require.NoError(s.run, rpc.Notify(s.env.Context(), s.node, "m:1", core.High, method, message))
 }
@@ -243,7 +245,7 @@ func TestAManagerWakesByItselfWhenThePlanOfAWaitingAttemptEnds(t *testing.T) {
 	playIdle(t, stage{next: true, left: 5 * time.Second}, func(r *check.Run, s *stage) {
 		s.start("j", 1)
 		s.hello(protocol.WorkerHello{Worker: "w", Incarnation: 1, Cores: 2, Leaving: true})
-		s.reportCutOff()
+		s.reportCutOff() // the worker reports that it has stopped the attempt early, after losing its manager
 		s.sleep(5*time.Second - moment)
 		require.Empty(r, s.results)
 		require.Zero(r, s.underTest.members[0].held, "an attempt that waits has no cores")

@@ -26,9 +26,9 @@ type Adopt struct {
 	Manager uint64
 	// Ended means that the job has ended, or is about to: nothing is started for it.
 	Ended  bool
-	Clock  jobclock.Reading
-	WarmUp time.Duration // the job's warm-up period
-	Owner  *stops.Owner  // the job's owner
+	Clock  jobclock.Reading // a reading of the job's clock, which the gate keeps
+	WarmUp time.Duration    // the job's warm-up period
+	Owner  *stops.Owner     // the job's owner
 }
 
 // Fields implements wire.Message.
@@ -71,8 +71,8 @@ type AdoptedAttempt struct {
 	Elapsed time.Duration // how much of the plan had elapsed when the message was sent; 0 in a first attempt
 	Final   bool          // the gate has applied the attempt's final entry
 	Closed  bool          // the attempt was closed before its final entry
-	Next    bool          // Closed, and a successor may run the rest of the plan
-	Left    time.Duration // with Next: time until nothing remains of the plan
+	Next    bool          // the attempt is closed, and a successor may run the rest of the plan
+	Left    time.Duration // if Next is set, the time until nothing remains of the plan
 	Cores   uint32        // cores allocated on its worker; 0 in a first attempt, which has its shard's cores
 	Ahead   uint64        // arrivals that earlier attempts may have sent beyond the plan; see load.Assignment
 	Done    string        // the iterations that each user has started on earlier workers; see load.Plan

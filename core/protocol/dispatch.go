@@ -16,15 +16,17 @@ import (
 // attempts are opened.
 type Dispatch struct {
 	Job      string
-	Token    uint64           // the gate's fencing token for the job, as in the other messages of this file
-	GateBoot uint64           // the gate's boot id, which gates with the same ledger share
-	Workflow WorkflowSpec     // its plan is this datacenter's share
-	Windows  stats.Config     // with every default filled in
-	Deadline time.Duration    // time until the job's deadline, when sent
-	Manager  uint64           // the incarnation of the manager that is to take the job; others refuse it
-	Clock    jobclock.Reading // the job's time when the receiver's heartbeat arrived
-	WarmUp   time.Duration    // the job's warm-up period
-	Owner    *stops.Owner     // the job's owner
+	Token    uint64        // the gate's fencing token for the job, as in the other messages of this file
+	GateBoot uint64        // the gate's boot id, which gates with the same ledger share
+	Workflow WorkflowSpec  // its plan is this datacenter's share
+	Windows  stats.Config  // with every default filled in
+	Deadline time.Duration // time until the job's deadline, when sent
+	Manager  uint64        // the incarnation of the manager that is to take the job; others refuse it
+	// Clock lets the manager follow the job's clock. It is the time that this clock showed at the gate when a heartbeat
+	// of the manager arrived there.
+	Clock  jobclock.Reading
+	WarmUp time.Duration // the job's warm-up period
+	Owner  *stops.Owner  // the job's owner
 }
 
 // Fields implements wire.Message.
@@ -137,12 +139,12 @@ type Run struct {
 	Stamp   uint64 // the send time of the worker's newest heartbeat that its manager has received
 	// Silence is as in Split.
 	Silence time.Duration
-	Ahead   uint64 // arrivals that earlier attempts may have sent beyond Plan; see load.Assignment
-	Clock   jobclock.Reading
-	WarmUp  time.Duration  // the job's warm-up period
-	Measure *measured.Rule // as in Open
-	Owner   *stops.Owner   // the job's owner
-	GivenUp bool           // as in Open
+	Ahead   uint64           // arrivals that earlier attempts may have sent beyond Plan; see load.Assignment
+	Clock   jobclock.Reading // as in Dispatch, for a heartbeat of the worker
+	WarmUp  time.Duration    // the job's warm-up period
+	Measure *measured.Rule   // as in Open
+	Owner   *stops.Owner     // the job's owner
+	GivenUp bool             // as in Open
 }
 
 // Fields implements wire.Message.

@@ -126,11 +126,11 @@ func (m *WorkflowSpec) Requests() (n uint64, known bool) {
 	}
 	for _, s := range m.Target.Iteration.Steps {
 		switch {
-		case s.Tries > 1, s.RenewOn != "":
+		case s.Tries > 1, s.RenewOn != "": // The step may be repeated, depending on the responses.
 			return 0, false
 		case !s.Once || !m.Plan.Closed: // Each user takes a Once step, such as a login, only once.
 			n += arrivals
-		case s.Every > 0:
+		case s.Every > 0: // Each user repeats the Once step at this interval.
 			return 0, false
 		default:
 			n += m.Plan.Users()
@@ -162,7 +162,7 @@ type Submitted struct {
 	Token    uint64 // fencing token of the gate that owns the job
 	Known    bool
 	GateBoot uint64 // the gate's boot id, which gates with the same ledger share
-	Edition  uint32 // the edition of jobs that the gate understands: see Edition
+	Edition  uint32 // the version of the job format that the gate understands: see Edition
 }
 
 // Fields implements wire.Message.

@@ -25,8 +25,9 @@ type ManagerHello struct {
 	// GateTimeout is how long the manager keeps responding to its workers while no gate responds to the manager.
 	GateTimeout time.Duration
 
-	// The number of the manager's workers and its settings (Dead, Grace and GateTimeout of manager.Config) serve only
-	// the gate's record of what has happened to a job: see package incident.
+	// The number of the manager's workers and its settings serve only the gate's record of what has happened to a job:
+	// see package incident. A worker counts as dead after the time Dead without a heartbeat, and its attempts are given
+	// up after a further Grace. GateTimeoutSetting is GateTimeout of manager.Config.
 	Workers                         uint32
 	Dead, Grace, GateTimeoutSetting time.Duration
 	// GateSilence is the time since a gate last responded to this manager as the leader; 0: never. Incident records use
@@ -209,7 +210,7 @@ type ManagerReply struct {
 	Assigned bool
 	Stops    *stops.List        // all cancellations that the manager keeps
 	Pulse    jobclock.Pulse     // the manager's monotonic clock at this response
-	Times    *jobclock.JobTimes // clock times of the worker's jobs that the manager has adopted
+	Times    *jobclock.JobTimes // the time on each job's clock, for the worker's jobs that the manager has taken over
 }
 
 // Fields implements wire.Message.

@@ -17,7 +17,7 @@ type Push struct {
 	Job     string
 	Number  uint64 // consecutive, from 1
 	Status  *JobStatus
-	Windows []stats.Window // whole values: a greater revision replaces a smaller one
+	Windows []stats.Window // complete values, not increments: a greater revision replaces a smaller one
 	Result  *WorkflowResult
 	Final   *JobResult
 	Gap     *Gap

@@ -29,7 +29,7 @@ func TestMessagesOfTheReleasedVersionAreUnderstood(t *testing.T) {
 	for _, m := range messages() {
 		known[reflect.TypeOf(m).Elem().Name()] = m
 	}
-	if need.Record() != "" {
+	if need.Record() != "" { // the folder that the flag -record names
 		recordMessages(t)
 		return
 	}

@@ -21,7 +21,8 @@ type Report struct {
 	Incarnation uint64 // identifies the worker's process; random, chosen at its boot
 	Entries     []stats.Entry
 	Interim     []measured.Interim // running totals, sent in place of entries while those get no acknowledgement
-	Times       []jobclock.JobTime // times of the jobs in Entries, by the clocks of their attempts
+	// For each job in Entries, the current time by the job's clock as its attempts keep it.
+	Times []jobclock.JobTime
 }
 
 // Fields implements wire.Message.
@@ -153,8 +154,8 @@ type CloseStream struct {
 	// CutOff means that the worker has stopped because it got no responses. It is only for the gate's record of what
 	// has happened to the job: see package incident.
 	CutOff bool
-	// Elapsed is how much of the shard's plan has elapsed at least, by the manager's monotonic clock. A gate that
-	// has restored the job has only its wall clock for the time in which no gate ran.
+	// Elapsed is a lower bound for how much of the shard's plan has elapsed, by the manager's monotonic clock. A gate
+	// that has restored the job needs it, because the gate can measure its own downtime only by its wall clock.
 	Elapsed time.Duration
 }
 
@@ -179,7 +180,7 @@ type StreamClosed struct {
 	At       uint64 // number of the last applied entry
 	Position uint64 // schedule position applied: a successor continues from here
 	Final    bool   // applied through its final entry: nothing is missing
-	// Next means that a successor may be requested within Left. After that nothing of the plan remains.
+	// Next means that a successor may be requested. Left is the time that remains for that, until the plan ends.
 	Next bool
 	Left time.Duration
 }

@@ -38,13 +38,13 @@ func TestAnUnreachablePeerIsLoggedAtOnceThenRarelyAndOnRecovery(t *testing.T) {
 			[]string{connected}},
 		{"answers stop", append([]error{nil}, many(context.DeadlineExceeded, 9)...),
 			[]string{connected, noResponse}},
-		{"for five minutes", many(refused, 300), []string{unreachable, unreachable, unreachable}},
-		{"a second time", []error{refused, nil, refused, nil}, []string{
+		{"refused for five minutes", many(refused, 300), []string{unreachable, unreachable, unreachable}},
+		{"a second outage", []error{refused, nil, refused, nil}, []string{
 			unreachable, `level=INFO msg="connected to the gate at g:1, after 1s without"`,
 			unreachable, `level=INFO msg="connected to the gate at g:1, after 1s without"`,
 		}},
-		{"too much to do, for a moment", []error{nil, refusal(rpc.Busy, "1 waits"), nil}, []string{connected}},
-		{"too much to do", many(refusal(rpc.Busy, "9 wait"), 4), []string{
+		{"the gate is busy for a moment", []error{nil, refusal(rpc.Busy, "1 waits"), nil}, []string{connected}},
+		{"the gate stays busy", many(refusal(rpc.Busy, "9 wait"), 4), []string{
 			`level=WARN msg="the gate at g:1 has no room: busy: 9 wait; trying again"`,
 		}},
 		{"out of reach, then the name is not allowed", []error{

@@ -32,6 +32,7 @@ func TestLateReplyNeverAnswersTheNextCall(t *testing.T) {
 					for i := range byte(10) {
 						slow := byte(w.Choose(choice.Config, "slow", 20))
 						ctx, cancel := rpc.WithTimeout(env, ctx, 12*ms)
+						// The handler echo waits for as many milliseconds as the first byte says.
 						body := []byte{slow, caller, i}
 						got, err := n.Call(ctx, "b:1", core.Normal, "echo", body)
 						cancel()

@@ -19,13 +19,14 @@ type Config struct {
 	// 1 h; 0 means 5 s.
 	Timeout time.Duration
 	// Grace is how long the requests in flight may take when the node shuts down, at most 1 h. Meanwhile new requests
-	// get the response Busy, except the requests for inline handlers. After it the contexts of handlers end, they get
-	// another second to respond, and the endpoint is closed. 0: Serve ends at once. See [Node.Wait].
+	// get the response Busy, unless their handler runs in the receiving task (HandleInline). When Grace has passed, the
+	// contexts of the handlers end, the handlers get another second to respond, and the endpoint is closed. With 0,
+	// Serve ends at once. See [Node.Wait].
 	Grace time.Duration
 	// Permit decides about requests and notifications of peers with a certificate. nil: all may send everything.
 	Permit Permissions
-	// Preloads lets peers use Node.Preload, by the method "rpc.preload". The Node then keeps up to 32 MiB for them,
-	// each part for five minutes after its last use.
+	// Preloads lets peers send the large parts of a request ahead of it, with Node.Preload (the method "rpc.preload").
+	// The Node then keeps up to 32 MiB of such parts, each for five minutes after its last use.
 	Preloads bool
 }
 

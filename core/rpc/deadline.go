@@ -16,7 +16,7 @@ type deadlineContext struct {
 	context.Context
 	deadline  core.Instant
 	parent    context.Context // without this timeout
-	preloaded []largePart     // set by Preload
+	preloaded []largePart     // encoded parts of a request, set by Preload
 }
 
 // Value implements context.Context.

@@ -109,7 +109,7 @@ func TestCancellationRacesTheReply(t *testing.T) {
 					assert.Less(t, env.Now().Sub(end), 250*ms, "only stalls may delay the return")
 					cancelled++
 				}
-				waitForBoot(env) // CallsIn is 1: the handler must have ended before the next call
+				waitForBoot(env) // CallsIn allows one handler at a time, so it must end before the next call.
 			}
 			assert.LessOrEqual(t, n.Counters().LateReplies, uint64(10-received), "a cancelled handler has replied")
 			assert.Zero(t, b.Counters().Busy)
@@ -144,7 +144,8 @@ func TestCancellationReachesTheHandler(t *testing.T) {
 	})
 }
 
-// While one cancellation waits for a broken connection, a second cancellation is dropped, because CallsOut is 1.
+// While one cancellation waits for a broken connection, a second cancellation is dropped, because CallsOut, the limit
+// on outgoing calls, is 1.
 func TestTasksThatSendCancellationsAreBounded(t *testing.T) {
 	withoutFaults(t, func(t assert.TestingT, w *sim.World) {
 		w.AddNode("b", func(env core.Env) { listen(env) })

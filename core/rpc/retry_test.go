@@ -43,11 +43,11 @@ func TestCallEndsOnAReplyARefusalOrWhenTheCallerGivesUp(t *testing.T) {
 		calls   int     // the expected number of attempts
 		err     error
 	}{
-		"answered at once":      {[]error{nil}, 9, 1, nil},
-		"answered the third":    {[]error{broken, busy, nil}, 9, 3, nil},
-		"refused":               {[]error{broken, refused, nil}, 9, 2, refused},
-		"given up":              {[]error{broken, broken, broken, nil}, 2, 2, broken},
-		"a refusal comes first": {[]error{refused}, 0, 1, refused},
+		"answered at once":       {[]error{nil}, 9, 1, nil},
+		"third attempt succeeds": {[]error{broken, busy, nil}, 9, 3, nil},
+		"refused":                {[]error{broken, refused, nil}, 9, 2, refused},
+		"given up":               {[]error{broken, broken, broken, nil}, 2, 2, broken},
+		"a refusal comes first":  {[]error{refused}, 0, 1, refused},
 	} {
 		t.Run(name, func(t *testing.T) {
 			simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {

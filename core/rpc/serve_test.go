@@ -47,7 +47,7 @@ func TestHandlersErrorReachesTheCaller(t *testing.T) {
 		"code":     {rpc.NotFound, rpc.NotFound, "", true},
 		"wrapped":  {fmt.Errorf("job %q: %w", "j", rpc.Conflict), rpc.Conflict, `job "j": conflict`, true},
 		"detailed": {rpc.Errorf(rpc.NotOwner, "ask %s", "g2"), rpc.NotOwner, "ask g2", true},
-		"both": {
+		"wrapped and detailed": {
 			fmt.Errorf("submit: %w", rpc.Errorf(rpc.Invalid, "rate -1")),
 			rpc.Invalid, "submit: invalid: rate -1", true,
 		},
@@ -57,14 +57,15 @@ func TestHandlersErrorReachesTheCaller(t *testing.T) {
 		"deadline":  {context.DeadlineExceeded, rpc.Deadline, "context deadline exceeded", false},
 		"elapsed":   {core.ErrElapsed, rpc.Deadline, "time elapsed", false},
 		"cancelled": {context.Canceled, rpc.Cancelled, "context canceled", false},
-		"another's": { // the error of a call that the handler has made to another node
+		"nested call": { // the error of a call that the handler has made to another node
 			&rpc.CallError{To: "c:1", Method: "m", Definite: true, Cause: rpc.Busy}, rpc.Internal,
 			"call m of c:1: busy", false,
 		},
-		"another's deadline": {
+		"deadline of a nested call": {
 			&rpc.CallError{To: "c:1", Method: "m", Cause: &rpc.RemoteError{Code: rpc.Deadline}},
 			rpc.Deadline, "call m of c:1: deadline exceeded", false,
 		},
+		// A long message is cut off.
 		"endless": {errors.New(strings.Repeat("x", 5000)), rpc.Internal, strings.Repeat("x", 1024), false},
 	}
 	runClientAndServer(t, rpc.Config{}, func(_ core.Env, b *rpc.Node) {

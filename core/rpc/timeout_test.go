@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim"
 )
 
-// waiting is an endpoint whose Send first waits for the duration in the field sendDelay, or until its context ends.
+// waiting is an endpoint whose Send first waits for sendDelay, or until its context ends.
 type waiting struct {
 	core.Endpoint
 	env       core.Env

@@ -128,7 +128,8 @@ func (c *Collector) Totals() []Total {
 	return totals
 }
 
-// Causes returns the causes of everything applied. Its cost is proportional to the length of the workflows' lists.
+// Causes returns the counts by cause, such as a status or an error, of all applied entries. Its cost is proportional to
+// the total number of causes that the workflows have.
 func (c *Collector) Causes() (all Causes) {
 	for _, g := range c.groups {
 		all.Merge(g.causes)

@@ -118,8 +118,8 @@ func (c Causes) byOutcome() (sums [outcomes]uint64, fits bool) {
 	return sums, over == 0
 }
 
-// byOutcome returns the counts of those arrivals that can have a cause, by outcome. Among the arrivals that were not
-// sent, only those without resources have a cause.
+// byOutcome returns the counts of those arrivals that can have a cause, by outcome. An arrival that was not sent has a
+// cause only if the load generator ran out of files, ports or memory (NoResources).
 func (c *Counts) byOutcome() [outcomes]uint64 {
 	return [...]uint64{
 		OK: c.OK, Failed: c.Failed, Unknown: c.Unknown, NotSent: c.NoResources, Interrupted: c.Interrupted,

@@ -24,10 +24,11 @@ const MaxStreams = 1 << 16
 //
 //  1. calls Open before a shard is dispatched, and Close when its worker is dead, before a successor is
 //     opened. Only the gate does either;
-//  2. reports datacenters: Heard for any message of them, Complete for "complete through window k";
+//  2. reports datacenters: it calls Heard for each message from one, and Complete when one has sent all
+//     entries through window k;
 //  3. calls Apply for each entry, and responds with the receipt;
-//  4. takes closed windows (when HasPending, or at NextClosing), puts them into the push log, then calls
-//     Logged, and Drop from time to time;
+//  4. takes closed windows (when HasPending, or at NextClosing), puts them into the push log (the gate's list of
+//     pushes for clients), then calls Logged. It calls Drop from time to time, to forget old windows;
 //  5. calls TakeAll and End at the end of the job, in one step.
 //
 // Every now is a time of the job's own Clock; a time before the last one counts as the last one. A Collector is not

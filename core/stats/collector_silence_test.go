@@ -14,13 +14,13 @@ func TestEntriesFromASilenceCountInTheirWindows(t *testing.T) {
 		name    string
 		silence time.Duration // how long the datacenter is silent
 		later   time.Duration // time from its next message to the entry
-		want    Result
+		want    Result        // AppliedLate: it still counts in its window; AppliedUnwindowed: only in the totals
 	}{
 		{"none", 0, 0, Applied},
 		{"short", 2 * time.Second, 0, AppliedLate},
 		{"20 s", 20 * time.Second, 0, AppliedLate},
-		{"20 s, sent again", 20 * time.Second, 15 * time.Second, AppliedLate},
-		{"20 s, long after it", 20 * time.Second, 21 * time.Second, AppliedUnwindowed},
+		{"20 s, and the entry comes 15 s later", 20 * time.Second, 15 * time.Second, AppliedLate},
+		{"20 s, and the entry comes 21 s later", 20 * time.Second, 21 * time.Second, AppliedUnwindowed},
 		{"over a minute", 70 * time.Second, 0, AppliedUnwindowed},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -22,14 +22,14 @@ type stream struct {
 	firstWindow, lastWindow int64  // the windows of its first and last applied entry, once next > 1
 	lastCounted             int64  // the last window that was counted in windowCount
 	windowCount             uint64 // the number of windows that contain entries of the stream
-	merged                  uint64 // the sum of Entry.Merged
+	merged                  uint64 // the number of entries that the worker merged into later entries
 
 	closed       bool
 	due          Due
 	refusals     uint64 // entries refused because it was closed
 	hasStatement bool   // the worker has responded to the close, and statement is set
 	statement    Counts // the total counts that the worker reported after the close
-	changed      bool   // its counts have changed since the last TakeSlots
+	changed      bool   // its counts have changed since TakeSlots last returned them
 }
 
 // Due is the number of arrivals of a shard's schedule that were due before the worker of its closed attempt had

@@ -164,6 +164,7 @@ func TestAWindowClosesWhenItsLastDatacenterFallsSilent(t *testing.T) {
 	k := int64(c.config.LiveWithin/c.config.Size) - 1
 	entry := s.report(k, 1)
 	c.Apply(entry, testSource, silent-1)
+	// Complete records that the datacenter has sent all of its entries for the windows through entry.K.
 	c.Complete(entry.Stream.Datacenter, entry.K, silent-1)
 	require.False(t, c.HasPending(silent-1))
 	closing, _ := c.NextClosing()
@@ -281,6 +282,7 @@ func TestADroppedWindowNeverOpensAgain(t *testing.T) {
 // When too many windows are held, the oldest is evicted, but its counts stay in the totals.
 func TestTooManyWindowsCostTheOldestItsPlaceAndNoCount(t *testing.T) {
 	config := DefaultConfig()
+	// Held is the maximum number of windows that the collector keeps.
 	config.Held, config.MaximumAge = 16, time.Minute
 	c, err := NewCollector("job", config, testStart)
 	require.NoError(t, err)

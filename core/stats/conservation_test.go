@@ -8,8 +8,10 @@ import (
 )
 
 // Whatever the network does, the gate's Collector (m.underTest) counts each request that a worker executed exactly
-// once: as applied to the totals, or as refused because it came too late. The actions are methods of model, in
-// model_test.go.
+// once: as applied to the totals, or as refused because it came too late.
+//
+// The actions are methods of model, in model_test.go. Among them, cut turns a worker's counts into entries, arrive
+// delivers a worker's report to the Collector, answer delivers or loses the response, and pass lets time pass.
 func TestWhatWasExecutedIsAppliedOrRefusedWhateverTheNetworkDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)
@@ -47,7 +49,7 @@ func (m *model) balance(t require.TestingT, rest bool) {
 			whole, _ := a.Applied.Add(a.Refused)
 			require.Equal(t, w.truth.Counts, whole, "%v: %+v", w.stream, a)
 		}
-		require.LessOrEqual(t, a.Covered, a.Last) // It is counted in no more windows than it has entries.
+		require.LessOrEqual(t, a.Covered, a.Last) // Covered counts the stream's windows, and Last its entries.
 	}
 	require.Equal(t, accounting.Applied, sum)
 	if !rest {
@@ -79,7 +81,7 @@ func (m *model) windowsBalance(t require.TestingT, accounting *Books) {
 	m.underTest.End(m.clock.At(m.now))
 	m.underTest.Drop(m.clock.At(m.now))
 	held, open := m.underTest.Held()
-	require.Zero(t, held+open, "all is logged and the job has ended")
+	require.Zero(t, held+open, "no window is kept after the end of the job")
 }
 
 // measuresBalance compares the sketches with the recorded samples, byte for byte, where no stream was closed early.

@@ -28,8 +28,8 @@ type Entry struct {
 	Failures Failures  // examples of the causes
 	Followed Followed
 
-	// Divided means that the worker has separated the measured requests, by which the target is judged, from other
-	// requests, such as the warm-up's requests. It is false if the job keeps no totals of measured requests.
+	// Divided means that the worker has separated the measured requests, which count for the job's thresholds, from
+	// other requests, such as the warm-up's requests. It is false if the job keeps no totals of measured requests.
 	Divided  bool
 	At       Time   // when a Divided entry was made, by the job's clock
 	Measured *Tally // the part of this entry that counts measured requests; see Tally
@@ -73,7 +73,8 @@ func (e *Entry) tally() *Tally {
 	return &Tally{e.Delta, e.Measures, e.Causes, e.Steps, e.Requests, e.Failures, e.Measured, e.Waiting}
 }
 
-// Validate refuses entries that no Outbox returns. It does not check the entry against the one before.
+// Validate returns an error for an entry that a correct worker cannot have sent. It does not check the entry against
+// the previous entry.
 func (e *Entry) Validate() error {
 	if err := e.Stream.Validate(); err != nil {
 		return err

@@ -23,7 +23,7 @@ func TestAnEntryIsRefusedForWhatIsWrongWithIt(t *testing.T) {
 		"1 samples, must have the d": func(e *Entry) { e.Delta.OK = 0 },
 	} {
 		s := reporter{stream: testStream(0)}
-		s.report(0, 2)
+		s.report(0, 2) // makes the next entry: two arrivals in window 0
 		e := s.report(1, 1)
 		require.NoError(t, e.Validate())
 		spoil(e)

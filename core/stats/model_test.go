@@ -45,6 +45,7 @@ type report struct {
 
 func newModel(t *rapid.T) *model {
 	m := &model{config: DefaultConfig(), taken: map[string]bool{}, client: map[int64]*Window{}}
+	// Held bounds the windows that the Collector keeps.
 	m.config.Held, m.config.Size = 16, rapid.SampledFrom([]time.Duration{50e6, 250e6}).Draw(t, "size")
 	m.clock = NewClock(testStart, 0)
 	var err error
@@ -60,7 +61,7 @@ func newModel(t *rapid.T) *model {
 		require.NoError(t, m.underTest.Open(w.stream, w.source, m.clock.At(0)))
 		skew := time.Duration(rapid.Int64Range(-8, 8).Draw(t, "skew s")) * time.Second
 		box := DefaultOutboxConfig(w.stream, m.config)
-		box.Sent, box.Unsent = 4, 3
+		box.Sent, box.Unsent = 4, 3 // the bounds on the outbox's unacknowledged and unsent entries
 		w.workerOutbox, err = NewOutbox(box, NewClock(testStart.Add(skew), 0), 0)
 		require.NoError(t, err)
 		m.workers = append(m.workers, w)
@@ -171,7 +172,7 @@ func (m *model) handOver(t require.TestingT, w *modelWorker, batch []*Entry, out
 		}
 		r.bytes = append(r.bytes, b)
 	}
-	w.workerOutbox.Settle(outcome == 0)
+	w.workerOutbox.Settle(outcome == 0) // the argument says that the batch was certainly not delivered
 	switch outcome {
 	case 0, 1:
 	case 2:
@@ -244,7 +245,7 @@ func (m *model) answer(t *rapid.T) {
 func (m *model) sendProgressHint(t *rapid.T) {
 	k := m.config.Index(m.clock.At(m.now)) + rapid.Int64Range(-6, 40).Draw(t, "through")
 	datacenter := rapid.SampledFrom([]string{"east", "west"}).Draw(t, "datacenter")
-	if rapid.IntRange(0, 3).Draw(t, "0 is only heard") == 0 {
+	if rapid.IntRange(0, 3).Draw(t, "0 means only alive") == 0 {
 		m.underTest.Heard(datacenter, m.clock.At(m.now))
 	} else {
 		m.underTest.Complete(datacenter, k, m.clock.At(m.now))

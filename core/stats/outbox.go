@@ -104,7 +104,7 @@ type OutboxCounters struct {
 	EntriesCut    uint64
 	EntriesMerged uint64 // cut entries that were merged into another
 	EntriesResent uint64
-	Returned      uint64 // entries that were certainly not delivered and lost their numbers again
+	Returned      uint64 // entries that were certainly not delivered, and so count as unsent again
 	WantsIgnored  uint64 // calls of Want (the gate's hint of a missing entry) for a durable, unsent or repeated number
 	AfterFinish   uint64 // arrivals counted after Finish or Leave: they are in no entry
 }

@@ -56,7 +56,7 @@ func (o *Outbox) Cut(now time.Duration) {
 	if o.finished {
 		return
 	}
-	if o.config.Divided { // the worker counts the requests of the warm-up separately
+	if o.config.Divided { // Divided means that the worker counts the requests of the warm-up separately.
 		o.cutAt = o.clock.At(now)
 	}
 	if k := o.config.Windows.Index(o.clock.At(now)); k > o.k {

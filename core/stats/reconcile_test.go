@@ -95,11 +95,11 @@ func TestReconciliationAccountsForEveryPlannedArrival(t *testing.T) {
 			[]Account{{Stream: attempt(1), Final: true, Applied: cut}},
 			Line{Applied: cut}, true,
 		},
-		"the final entry says too little": {
+		"the final entry counts fewer arrivals than planned": {
 			[]Account{{Stream: attempt(1), Final: true, Applied: Counts{OK: 90}}},
 			Line{Applied: Counts{OK: 90}, Missing: 10}, false,
 		},
-		"it says too much": {
+		"the final entry counts more arrivals than planned": {
 			[]Account{{Stream: attempt(1), Final: true, Applied: Counts{OK: 101}}},
 			Line{Applied: Counts{OK: 101}, Excess: 1}, false,
 		},
@@ -107,15 +107,15 @@ func TestReconciliationAccountsForEveryPlannedArrival(t *testing.T) {
 			[]Account{{Stream: attempt(1), Applied: Counts{OK: 40}}},
 			Line{Applied: Counts{OK: 40}, Missing: 60, Open: 1}, false,
 		},
-		"dead, and silent": {
+		"the worker is dead, and never responds to the close": {
 			[]Account{{Stream: attempt(1), Closed: true, Applied: Counts{OK: 40}, Unknown: 25}},
 			Line{Applied: Counts{OK: 40}, Unknown: 25, WorkerLost: 35}, false,
 		},
-		"dead, and its bound is beyond the plan": {
+		"the worker is dead, and Unknown exceeds the plan": {
 			[]Account{{Stream: attempt(1), Closed: true, Applied: Counts{OK: 40}, Unknown: math.MaxUint64}},
 			Line{Applied: Counts{OK: 40}, Unknown: 60}, false,
 		},
-		"dead, and came back to answer": {
+		"the worker seemed dead, but responds to the close": {
 			[]Account{{
 				Stream: attempt(1), Closed: true, Answered: true, Applied: Counts{OK: 40}, Refused: five,
 			}},
@@ -128,7 +128,7 @@ func TestReconciliationAccountsForEveryPlannedArrival(t *testing.T) {
 			},
 			Line{Applied: Counts{OK: 90}, WorkerLost: 10}, true,
 		},
-		"a successor is at it": { // the second attempt is still running
+		"a successor is still running": {
 			[]Account{
 				{Stream: attempt(1), Closed: true, Answered: true, Applied: Counts{OK: 40}},
 				{Stream: attempt(2), Applied: Counts{OK: 20}},

@@ -51,6 +51,7 @@ func TestSlotsThatDifferInAnyCountAreJoinedInOneWay(t *testing.T) {
 	}
 }
 
+// Shared holds the latest Slot of each stream. Writers merge slots into it, and readers take snapshots.
 func TestSharedDoesNotDependOnOrderGroupingOrRepetition(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		slots := rapid.SliceOfN(anySlot(), 1, 12).Draw(t, "slots")

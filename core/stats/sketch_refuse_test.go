@@ -58,7 +58,7 @@ func TestAnInconsistentSketchIsRefused(t *testing.T) {
 		"zeros beyond the end":        func(r *raw) { r.packed = []byte{0, at + 1, 1, 0, at + 9, 2} },
 		"a count not in short form":   func(r *raw) { r.packed = []byte{0, at + 1, 1, 0, at - 2, 0x82, 0} },
 		"a count over 64 bits":        func(r *raw) { r.packed = append([]byte{0, 2}, append(huge, 1)...) },
-		"nothing after the first":     func(r *raw) { r.packed = []byte{0} },
+		"only the first bin index":    func(r *raw) { r.packed = []byte{0} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			bad := good

@@ -7,7 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/wire"
 )
 
-// Slot is a stream's cumulative counts as of its entry N.
+// Slot is a stream's cumulative counts up to and including its entry with the sequence number N.
 type Slot struct {
 	Stream Stream
 	N      uint64

@@ -196,8 +196,8 @@ func (t *Tally) Request(s Sample) {
 	r.Causes.countSample(&s)
 }
 
-// requests returns t.Requests, which the first step or request creates. A tally with steps must have Requests:
-// otherwise requestsOf takes it for a tally from an early ledger, which has only steps.
+// requests returns t.Requests, and creates it for the first step or request. A tally with steps must have Requests:
+// otherwise requestsOf takes it for a tally that an earlier release stored in the ledger, with steps but no Requests.
 func (t *Tally) requests() *Requests {
 	if t.Requests == nil {
 		t.Requests = &Requests{}
@@ -218,7 +218,7 @@ func (t *Tally) Step(name string, s Sample) {
 // cause.
 func (s *Sample) isCancelled() bool { return s.Outcome == NotSent && s.Reason == Cancelled }
 
-// add counts a sample. An unknown outcome counts as Unknown.
+// add counts a sample. An outcome that is not one of the constants counts as Unknown.
 func (c *Counts) add(s *Sample) {
 	switch {
 	case s.isCancelled():

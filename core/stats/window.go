@@ -32,7 +32,7 @@ func (w *Window) Counts() Counts {
 	return sum
 }
 
-// Requests is like Counts, but counts single requests instead of arrivals: see Tally.InRequests.
+// Requests is like Counts, but counts each request of an iteration, where Counts counts the whole iteration once.
 func (w *Window) Requests() Counts {
 	var sum Counts
 	for i := range w.Parts {

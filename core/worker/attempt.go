@@ -47,7 +47,7 @@ type attempt struct {
 	hasFailures     bool          // it has recorded failures with their replies
 	deadline        atomic.Int64  // core.Instant
 	began           core.Instant
-	lease           *lease   // allows it to send load while the manager acknowledges heartbeats
+	lease           *lease   // allows the attempt to send load while the manager acknowledges heartbeats
 	provided        provided // values from responses, for later workflows
 	changes         changes  // changes of the plan while it runs, such as a new rate or a pause
 	users           users    // the progress of its virtual users, if the plan has a fixed number of users

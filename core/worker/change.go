@@ -12,7 +12,7 @@ import (
 // return, the engine reports which changes it has applied, and the attempt's entries carry that report to the gate.
 type changes struct {
 	offered  atomic.Pointer[[]load.Change]  // all changes that the worker has received
-	followed atomic.Pointer[stats.Followed] // the changes that the engine has taken
+	followed atomic.Pointer[stats.Followed] // how many of the changes the engine knows, and since when
 	learned  []learned                      // The engine's task owns it until the engine has returned.
 }
 

@@ -136,6 +136,8 @@ func absorbing(t *testing.T, at ...core.Instant) []*stats.Entry {
 	return outbox.Batch(time.Duration(at[len(at)-1]), 100)
 }
 
+// The first call of drainTally in a new window attributes its counts to the previous window, in which the engine has
+// recorded them. Later calls in the same window attribute their counts to that window.
 func TestRequestsCountInTheWindowInWhichTheyWereRecorded(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -143,7 +145,7 @@ func TestRequestsCountInTheWindowInWhichTheyWereRecorded(t *testing.T) {
 		want []int64 // the windows with a count, relative to window 1000
 	}{
 		{"within its window", []core.Instant{second / 2}, []int64{0}},
-		{"just after its end: it was recorded before", []core.Instant{second + 1}, []int64{0}},
+		{"first drain just after the end of the window", []core.Instant{second + 1}, []int64{0}},
 		{"a second time in a window", []core.Instant{second + 1, second + 2}, []int64{0, 1}},
 		{"window after window", []core.Instant{second, 2 * second, 3 * second}, []int64{0, 1, 2}},
 	} {

@@ -97,8 +97,9 @@ func TestLoadIsHandedOverAfterGateTimeout(t *testing.T) {
 	})
 }
 
-// A reply that the manager has no gate stops only the attempts that began before the heartbeat was sent.
-// The manager may have responded to a heartbeat before its gate returned, and then requested an attempt.
+// A reply that the manager has no gate stops only the attempts that began before the heartbeat was sent. That is
+// because the manager may have responded to the heartbeat while it had no gate, then found its gate again, and
+// requested an attempt.
 func TestWhatBeganAfterAHeartbeatIsNotStoppedByItsAnswer(t *testing.T) {
 	playSeeds(t, func(r *check.Run, s *stage) {
 		s.start(time.Minute)

@@ -35,7 +35,7 @@ func (w *Worker) leave(now core.Instant) {
 			a.stop("the worker leaves", errShutdown)
 		}
 	}
-	waits := ""
+	waits := "" // what the worker still waits for, as text; empty if nothing
 	if n := len(w.attempts); n > 0 {
 		waits = fmt.Sprintf("%d attempts", n)
 	} else if w.untilManagerGivenUp(now) > 0 {

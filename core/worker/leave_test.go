@@ -13,6 +13,7 @@ import (
 // A manager that does not know of the shutdown yet may allocate cores of the worker. If the worker ended at once, the
 // job would wait for a process that has ended.
 func TestAnIdleWorkerEndsOnceItsManagerNeedsNothingMore(t *testing.T) {
+	// playSeeds runs the script under several seeds. The stage s is a worker with a scripted manager.
 	playSeeds(t, func(r *check.Run, s *stage) {
 		// s.managerReply is the response to each heartbeat, and s.lastHeartbeat is the worker's latest heartbeat.
 		// Assigned means that cores of the worker are allocated.

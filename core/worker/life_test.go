@@ -103,7 +103,7 @@ func TestStaleRequestsAreRefused(t *testing.T) {
 			require.ErrorIs(r, s.call(protocol.MethodRun, old), rpc.NotFound)
 			s.start(10 * time.Second)
 			stale := s.request(10 * time.Second)
-			stale.Token = 4
+			stale.Token = 4 // an outdated fencing token; the current one is 5
 			require.ErrorIs(r, s.call(protocol.MethodRun, stale), rpc.NotOwner)
 			stop := &protocol.Stop{Job: "j", Token: 4, Reason: protocol.EndStopped}
 			require.ErrorIs(r, s.call(protocol.MethodStop, stop), rpc.NotOwner)

@@ -14,12 +14,12 @@ import (
 )
 
 func TestAWorkerDoesNotReturnToAnEarlierLeader(t *testing.T) {
-	c := connection{gateBoot: 3, term: 5}
+	c := connection{gateBoot: 3, term: 5} // The worker has seen term 5, given out by the gate with boot id 3.
 	for _, x := range []struct {
 		reply    protocol.ManagerReply
 		outdated bool
 	}{
-		{protocol.ManagerReply{GateBoot: 3, Term: 4}, true}, // it does not know yet that it was replaced
+		{protocol.ManagerReply{GateBoot: 3, Term: 4}, true}, // a manager that does not know yet that it was replaced
 		{protocol.ManagerReply{GateBoot: 3, Term: 5}, false},
 		{protocol.ManagerReply{GateBoot: 3, Term: 6}, false},
 		{protocol.ManagerReply{GateBoot: 4, Term: 1}, false}, // a new gate without a ledger
@@ -137,6 +137,7 @@ func TestLoadThatStopsNamesTheGateIfAManagerHadNone(t *testing.T) {
 		playWithoutDelays(t, withStandby, func(r *check.Run, s *stage) {
 			s.addStandby()
 			s.start(time.Minute)
+			// The manager refuses heartbeats and registrations, because it has no gate.
 			s.gateless, s.refusal = true, registration.NoGate
 			s.sleep(5 * time.Second)
 			if returns {

@@ -46,7 +46,7 @@ type stage struct {
 	slow          time.Duration // how long a registration takes
 	beats         int           // the number of heartbeats received
 	level         backpressure.Level
-	managerReply  protocol.ManagerReply    // the timing settings (Heartbeat, Silence) and NoGate in every response
+	managerReply  protocol.ManagerReply    // the base of every response to a registration or a heartbeat
 	workerUnknown bool                     // the manager does not know the worker
 	nameTaken     bool                     // another process has the worker's name
 	ignoresEnds   bool                     // reports of an attempt's end get no response

@@ -130,7 +130,7 @@ var incidents = []struct {
 		s.ignoresBeats = false
 	}, counts{}, []string{"WARN no response from the manager at p:1", "INFO connected to the manager at p:1, after"}},
 	{"it is asked to run while it leaves", nil, func(s *stage) {
-		s.managerReply.Assigned = true
+		s.managerReply.Assigned = true // the manager has assigned load to the worker, which therefore waits
 		s.worker.Stop()
 		s.sleep(time.Second)
 		require.ErrorIs(s.run, s.at.Ready(), role.ErrStopping)

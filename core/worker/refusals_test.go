@@ -44,7 +44,7 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 		code   rpc.Code
 		of     func(s *stage) wire.Message // builds the request
 	}{
-		{"an engine that it lacks", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
+		{"the worker lacks the engine", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
 			return another(s, func(run *protocol.Run) { run.Engine = "none" })
 		}},
 		{"a plan out of bounds", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
@@ -53,13 +53,13 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 		{"windows out of bounds", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
 			return another(s, func(run *protocol.Run) { run.Windows.Size = 1 })
 		}},
-		{"of a manager from before the last release", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
+		{"sent by a manager of an unsupported release", protocol.MethodRun, rpc.Invalid, func(s *stage) wire.Message {
 			return another(s, func(run *protocol.Run) { run.Owner = nil })
 		}},
-		{"for an earlier process", protocol.MethodRun, rpc.NotFound, func(s *stage) wire.Message {
+		{"for another process of the worker", protocol.MethodRun, rpc.NotFound, func(s *stage) wire.Message {
 			return another(s, func(run *protocol.Run) { run.Incarnation++ })
 		}},
-		{"too long on its way", protocol.MethodRun, rpc.Busy, func(s *stage) wire.Message {
+		{"delayed too long in transit", protocol.MethodRun, rpc.Busy, func(s *stage) wire.Message {
 			// The newest heartbeat that the manager has seen (Stamp) is more than the limit Silence ago.
 			return another(s, func(run *protocol.Run) { run.Stamp, run.Silence = 1, time.Second })
 		}},

@@ -60,6 +60,7 @@ func (w *Worker) report(now core.Instant) {
 	if w.sending || now < w.nextReport {
 		return
 	}
+	// Interim totals are the counts of running attempts so far. They go in a report of their own, before any entries.
 	if due := w.gatherInterim(now); len(due) > 0 {
 		report := protocol.Report{Worker: w.config.Name, Incarnation: w.incarnation, Interim: due}
 		w.sending = w.reports.Put(outgoing{class: core.Low, report: report})
@@ -67,6 +68,7 @@ func (w *Worker) report(now core.Instant) {
 	}
 	periodic := w.periodicDue(now)
 	out, full := w.gather(now, periodic)
+	// w.partial says that the previous periodic report was full, so this report only carries the rest of its entries.
 	if periodic && !w.partial && len(out.attempts) > 0 {
 		w.flushed = now
 	}
@@ -85,7 +87,8 @@ func (a *attempt) maxEntry() int {
 		size += maxSteps
 	}
 	if a.hasExtraTallies {
-		// Entry.Measured and Entry.Waiting may each be as large as the rest of the entry.
+		// An entry may also have the statistics of its measured requests alone (Entry.Measured), and the waiting times
+		// of requests in flight (Entry.Waiting). Each may be as large as the rest of the entry.
 		size *= 3
 	}
 	if a.hasFailures {

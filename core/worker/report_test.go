@@ -13,7 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// A manager that is gone refuses at once: the worker must not retry at once.
+// A call to a manager that is gone fails immediately, so without a backoff the worker would retry in a tight loop.
 func TestFailedReportsAreRetriedWithBackoff(t *testing.T) {
 	simtest.CheckWith(t, fewSeeds, func(r *check.Run) {
 		play(r, func(s *stage) {
@@ -39,7 +39,7 @@ func TestABusyManagerIsNotSentAllAgain(t *testing.T) {
 			s.sleep(time.Second)
 			s.start(time.Minute)
 			began := s.beats
-			s.sleep(1500 * time.Millisecond) // less than Resend
+			s.sleep(1500 * time.Millisecond) // less than Config.Resend, after which unacknowledged entries are resent
 			require.Greater(r, s.beats-began, 10)
 			require.Greater(r, len(s.entries), 3)
 			for i, e := range s.entries {
@@ -49,7 +49,8 @@ func TestABusyManagerIsNotSentAllAgain(t *testing.T) {
 	})
 }
 
-// At THROTTLE a report covers two windows, and the entries of this many attempts do not fit into one.
+// At the backpressure level THROTTLE a report covers two windows, and the entries of this many attempts do not fit into
+// one report.
 func TestAllAttemptsHaveTheirTurnWhenReportsAreFull(t *testing.T) {
 	const attempts = protocol.MostEntries * 3 / 4
 	simtest.CheckWith(t, simtest.Options{Seeds: 3}, func(r *check.Run) {

@@ -72,8 +72,9 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 }
 
 // leaseFor grants the lease of an attempt, unless the manager may have declared this worker dead since it sent the run
-// request. That is possible if no manager has responded for run.Silence, or if the request's age exceeds that time.
-// Its age counts from the newest heartbeat that the manager had received when it sent the request.
+// request. That is possible if no manager has responded for the duration run.Silence, or if the request's age exceeds
+// that duration. The age counts from run.Stamp, the time of the newest heartbeat that the manager had received when it
+// sent the request.
 func (w *Worker) leaseFor(run *protocol.Run) (*lease, error) {
 	now, silence := w.env.Now(), run.Silence
 	if now.Sub(core.Instant(run.Stamp)) >= silence {

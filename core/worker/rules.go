@@ -58,6 +58,7 @@ func (r *rules) beliefs() {
 		e.BelievesUpTo(a.claims, duty.Changes, int64(len(*a.changes.offered.Load())))
 		e.BelievesUpTo(a.claims, duty.HasEntry, int64(a.outbox.LastDurable()))
 		e.Believes(a.claims, duty.HasAllEntries, a.stream == streamComplete)
+		// w.replaced says that another process has registered with the worker's name.
 		e.Believes(a.claims, duty.Closed, a.stream.isClosed() && !w.replaced)
 		if a.stream != streamOpen {
 			continue

@@ -16,7 +16,7 @@ type planClock struct {
 	core.Env
 	lost atomic.Int64 // time.Duration: how long the machine was suspended
 
-	// The fields below are owned by the streams task.
+	// The fields below are owned by the worker's task that manages the attempts and their streams.
 	lead         time.Duration // the part of lost that compareClocks has added, and that catchUp must not add again
 	wallStep     time.Duration // the last jump of the wall clock since the attempt began
 	comparedWith uint64        // the last manager whose job time compareClocks has compared with this clock

@@ -14,8 +14,8 @@ import (
 // and only make the times of the requests in flight uncertain.
 const minUserStall = time.Second
 
-// users is the progress of the virtual users of an attempt with a closed plan. The gate needs it to notice users who do
-// not run, and to have a successor continue.
+// users is the progress of the virtual users of an attempt with a closed plan, in which a fixed set of users repeat
+// their iterations. The gate needs it to notice users who do not run, and to have a successor continue.
 type users struct {
 	through      core.Instant // stalls before this instant are counted below, or were in the warm-up
 	stalled      uint64       // the time for which users have stood still, summed over the users, in milliseconds
@@ -39,7 +39,7 @@ func (a *attempt) watchUsers(assignment *load.Assignment) {
 // instant of planClock, the engine's clock.
 func (a *attempt) planProgress(now core.Instant) stats.Followed {
 	f, u := a.changes.knownChanges(), &a.users
-	if !a.run.Plan.Uncounted() {
+	if !a.run.Plan.Uncounted() { // Uncounted: the number of arrivals depends on how fast the target responds
 		return f
 	}
 	elapsed := func(at core.Instant) time.Duration { return a.run.Elapsed + at.Sub(a.began) }
@@ -59,6 +59,6 @@ func (a *attempt) planProgress(now core.Instant) stats.Followed {
 func (a *attempt) leaveRemainder(now core.Instant) {
 	f := a.planProgress(now)
 	f.Done = a.users.started.Encode()
-	a.outbox.Follow(f)
-	a.outbox.Leave(time.Duration(now))
+	a.outbox.Follow(f)                 // the next entry reports this progress
+	a.outbox.Leave(time.Duration(now)) // makes the last entry, without marking it as final
 }

@@ -29,6 +29,7 @@ func TestRequestsInFlightHaveWaitedAtLeastAsReported(t *testing.T) {
 	} {
 		drained := stats.Tally{Counts: stats.Counts{OK: c.ended}, Measured: &stats.Tally{}}
 		drained.Measured.Counts.OK = c.endedMeasured
+		// update returns the report as a list of steps. The Service times of its first step are the waits.
 		steps := f.update(core.Instant(i+1)*second, second, &drained, c.position, false)
 		times := append(steps, stats.Step{})[0].Service
 		require.Equal(t, c.waiting, times.Count(), "window %d", i)

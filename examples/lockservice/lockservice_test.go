@@ -49,7 +49,7 @@ func (*noLostUpdate) End() error { return nil }
 // counting has two clients increment the number while faults are injected.
 func counting(fencing bool, faults ...sim.FaultKind) func(r *check.Run) {
 	return func(r *check.Run) {
-		r.Hold(&noLostUpdate{run: r})
+		r.Hold(&noLostUpdate{run: r}) // checks the invariant throughout the run
 		between := sim.UniformLatency(5*time.Millisecond, 20*time.Millisecond)
 		network := sim.NetworkConfig{Realistic: true, Link: sim.LinkConfig{Latency: between}}
 		w := r.World(sim.Config{Network: network, DataRaces: true})

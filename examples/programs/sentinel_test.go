@@ -46,8 +46,8 @@ func writeDuringFailover(t *testing.T, add func(context.Context, *redis.Client, 
 	})
 	defer client.Close()
 	confirmed := write(t, 10, 500*time.Millisecond, func() { c.Disturb(cluster.Partitions) },
-		func(id int) error { return add(t.Context(), client, id) })
-	c.Calm()
+		func(id int) error { return add(t.Context(), client, id) }) // write repeats this call until it fails
+	c.Calm() // ends all faults
 	requireKept(t, confirmed, notesOf(t, c, sentinels.Primary()))
 }
 

@@ -109,6 +109,7 @@ func TestNotedFactsAreEffects(t *testing.T) {
 	o := run(func(r *check.Run) {
 		h := r.NewHistory()
 		calls := []*check.Operation{h.Call(0, write{1}), h.Call(1, write{2})}
+		// Hold adds an invariant. Effects is an invariant that calls TookEffect on the operation that a fact is about.
 		r.Hold(check.Effects(func(o check.Observation) *check.Operation {
 			if f, ok := o.Event.(applied); ok {
 				return calls[f.number]
@@ -130,8 +131,8 @@ func TestNotedFactsAreEffects(t *testing.T) {
 	assert.Equal(t, "the register", o.Failure.Key)
 }
 
-// arbitrary returns two equal histories of a register with arbitrary responses. described also has arbitrary effects,
-// true or not; bare has none.
+// arbitrary returns two equal histories of a register with arbitrary responses. described also has effects at random
+// moments, which need not agree with the responses; bare has no effects.
 func arbitrary(t *rapid.T, limit int) (described, bare *check.History) {
 	described, bare = check.NewHistory(nil), check.NewHistory(nil)
 	var ops [][2]*check.Operation

@@ -42,7 +42,7 @@ func (h *steadyHeart) End() error {
 // A node waits longer before each heartbeat. The invariant ends the run at the first late heartbeat.
 func Example() {
 	outcome := check.Execute(check.Settings{Name: "heart"}, func(r *check.Run) {
-		r.Hold(&steadyHeart{})
+		r.Hold(&steadyHeart{}) // The invariant must hold throughout the run.
 		w := r.World(sim.Config{Stalls: sim.Quiet()})
 		w.Workload(w.AddNode("n1", func(core.Env) {}), "heart", func(env core.Env) {
 			for pause := 800 * time.Millisecond; pause < time.Minute; pause += 100 * time.Millisecond {

@@ -25,7 +25,7 @@ const scanEvery = 256
 type Run struct {
 	name    string
 	chooser choice.Chooser
-	keep    int                // see sim.Config.Keep
+	keep    int                // how much of the trace is kept; see sim.Config.Keep
 	watch   func(w *sim.World) // called after every step; may be nil
 	stacks  bool               // see sim.Config.Stacks
 	spare   *sim.Spare         // memory that consecutive Worlds reuse
@@ -34,15 +34,15 @@ type Run struct {
 	mu                 detector.Mutex
 	worlds             []*sim.World
 	failure            *explore.Failure
-	helpers            map[string]bool   // the functions that have called Helper
-	reached            map[string]uint64 // the number of calls of Reached, by name
-	steps              bool              // some invariant is checked after every step
-	unknown            []string          // the names of the histories whose linearizability was not decided in time
-	responded          []string          // the names of the judged histories with a response
-	silentHistories    []string          // the names of the judged histories without any response
-	invariantAddedLate bool              // a per-step invariant was added after the last World had run
-	judged             []explore.Judged  // the histories that were checked
-	settings           []explore.Setting
+	helpers            map[string]bool       // the functions that have called Helper
+	reached            map[string]uint64     // the number of calls of Reached, by name
+	steps              bool                  // some invariant is checked after every step
+	unknown            []string              // the names of the histories whose linearizability was not decided in time
+	responded          []string              // the names of the judged histories with a response
+	silentHistories    []string              // the names of the judged histories without any response
+	invariantAddedLate bool                  // a per-step invariant was added after the last World had run
+	judged             []explore.Judged      // the histories that were checked
+	settings           []explore.Setting     // the configuration that a failure report shows; see Setting
 	watermarks         map[string]int64      // the largest value that Watermark has received, by name
 	drawn              []trace.Choice        // the choices of Draw and DrawSeed, for the trace
 	logged             map[int][]trace.Event // the run's own log lines, by the number of Worlds when each was logged

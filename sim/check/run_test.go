@@ -159,6 +159,7 @@ func TestDrawnValuesAreChoicesAndAreShown(t *testing.T) {
 	defaults := check.Execute(check.Settings{Chooser: choice.NewReplayer(nil, nil)}, body)
 	assert.Equal(t, []explore.Setting{{Name: "workers", Value: "2"}}, defaults.Config)
 
+	// The key of a choice has its kind, its label and its number. The answer 2 selects the third value.
 	recorder := choice.NewRecorder(choice.NewReplayer(map[string]int{"config draw workers 0": 2}, nil))
 	nonDefault := check.Execute(check.Settings{Chooser: recorder}, body)
 	assert.Equal(t, []explore.Setting{{Name: "workers", Value: "5"}}, nonDefault.Config)
@@ -318,6 +319,7 @@ func TestPicksOfASecondWorldReplayUnderTheirOwnKeys(t *testing.T) {
 	require.NotZero(t, secondWorldPicks)
 }
 
+// Run.Setting adds a named value to the configuration that a failure report shows.
 func TestASettingIsInTheOutcomeOfAFailure(t *testing.T) {
 	o := run(func(r *check.Run) {
 		r.Setting("quorum", 2)

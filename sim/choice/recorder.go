@@ -2,8 +2,8 @@ package choice
 
 import "maps"
 
-// Recorder passes choices on to another Chooser, and keeps the answers that are not 0, the default. A Picker's
-// decisions are kept as ranks: the priorities that reproduce its order of tasks.
+// Recorder passes choices on to another Chooser, and keeps the answers that are not 0, the default. A Picker decides
+// which task runs next. Its decisions are kept as ranks: the priorities that reproduce its order of tasks.
 type Recorder struct {
 	next    Chooser
 	answers map[string]int
@@ -51,7 +51,8 @@ func (p recordedPicks) Next(ready []Ready, touched Touched) int {
 	return p.Picker.Next(ready, touched)
 }
 
-// Ranked records a rank as the answer that a Replayer gives.
+// Ranked records the rank of a task as the answer to a choice of the kind Pick, so that a replay gives the task the
+// same rank.
 func (p recordedPicks) Ranked(task Ready, rank int) {
 	p.recorder.answers[Choice{Kind: Pick, Stream: task.Stream, N: task.N}.Key()] = rank
 }

@@ -59,7 +59,8 @@ func (m *MySQL) DSN() string { return fmt.Sprintf("root@tcp(%s)/%s", m.Address()
 func (m *MySQL) URL() string { return fmt.Sprintf("mysql://root@%s/%s", m.Address(), m.database) }
 
 // Query runs statements in the database app, on a new connection. It returns the rows of the last statement that has a
-// result, as the server formats their values; NULL is "NULL". An error ends the test, so call Calm first.
+// result, as the server formats their values; NULL is "NULL". An error ends the test, so first end the faults with
+// Cluster.Calm.
 func (m *MySQL) Query(sql string) [][]string {
 	m.c.t.Helper()
 	session, _ := m.connect()

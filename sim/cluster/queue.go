@@ -52,7 +52,7 @@ func (c *Cluster) CheckQueue(q Queue) {
 	})
 	first := []prerequisite{{respondsBeforeFaults, enqueue}}
 	w.run(first, checkDequeue(q.AtLeastOnce), client{enqueue, maxThinkTime}, client{dequeue, 2 * maxThinkTime})
-	// an old failure file is replayed, whose run checked the servers only once
+	// skipsRecoveryCheck is set when replaying a failure file from a version that checked the servers only once.
 	if skipsRecoveryCheck {
 		w.judgeQueue(dequeue, q.AtLeastOnce, 0)
 		w.requireWrite(enqueue)
@@ -86,7 +86,7 @@ func (w *workload) requireDelivery(enqueue, dequeue call) {
 	delivered := func() bool {
 		return slices.ContainsFunc(w.history.reads, func(op operation) bool { return len(op.values) > 0 })
 	}
-	if replaysModel2 || delivered() { // replaysModel2: a replay of a run from before this check
+	if replaysModel2 || delivered() { // replaysModel2: the replayed run was recorded before this check existed
 		return
 	}
 	w.c.Eventually("a dequeue returns an element", recoveryTime, func() error {

@@ -6,9 +6,10 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/control"
 )
 
-// These kinds need UseRealisticNetwork.
+// These kinds of faults need UseRealisticNetwork.
 const (
-	// BlackHoles does what Cluster.BlackHole does. The connections stay dead after Calm.
+	// BlackHoles does what Cluster.BlackHole does. The connections stay dead even after Cluster.Calm has ended the
+	// faults.
 	BlackHoles Fault = "black hole"
 	// VanishingHosts does what Node.Vanish does, and restarts the node.
 	VanishingHosts Fault = "vanishing host"

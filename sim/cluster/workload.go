@@ -122,6 +122,7 @@ func (w *workload) run(first []prerequisite, check readCheck, clients ...client)
 		}
 		reply = w.c.disturb(control.DisturbWorkload, w.disturbed, w.kinds())
 	}
+	// The host may ask to be notified of each successful write while it injects faults.
 	w.reportsWrites = string(reply.Output) == control.Written
 	awaitOperator := w.startOperator() // the operator is a goroutine that performs actions beside the faults
 	end := time.Now().Add(w.length)

@@ -27,7 +27,7 @@ type FaultLimit struct {
 type Action struct {
 	Name string // Name identifies the action in reports and failure files. It must not contain a slash.
 	// Do must return when its context ends, after 10 s. An error does not fail the test, because faults can cause one.
-	// The search names an action that never succeeds.
+	// The search reports an action that never succeeds.
 	Do func(ctx context.Context, server string) error
 }
 

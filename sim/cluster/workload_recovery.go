@@ -39,8 +39,8 @@ func (w *workload) checkRecovery(r recovery) {
 	cutsPower := slices.Contains(w.faults, PowerCuts)
 	switch {
 	case w.diskFailed && !cutsPower:
-		// checkService may kill the servers to clear their disk errors. They need not keep their data through that, so
-		// the data is not checked again.
+		// checkService may kill the servers to clear their disk errors. They are allowed to lose data when that
+		// happens, so the data is not checked again.
 		w.checkService(r)
 	case w.diskFailed: // The servers may refuse requests until they are restarted.
 		w.restartAll((*Node).PowerOff)

@@ -83,7 +83,7 @@ type Report struct {
 	Faults     []Fault       // by kind
 	Rare       []Branch      // points at which rare branches may be taken, by name
 	SiteFaults []Branch      // faults that are injected at single lines of code, by name
-	Watermarks []Highest     // the highest value of each watermark over all runs, by name
+	Watermarks []Highest     // for each quantity that runs track, such as a queue's length, its highest value
 	Eventually []Eventual    // conditions that must eventually become true, by name
 	Unknown    []string      // checks that could not decide, each once, by name
 	Unjudged   []Unjudged    // the checks of Unknown, with the number of runs and a seed
@@ -98,7 +98,8 @@ type Report struct {
 	// Vacuous lists the checks that had nothing to judge, Undone the workloads that did not return, and Unreached the
 	// calls of After and Inject that were never due. Each lists only the entries that all runs have in common.
 	Vacuous, Undone, Unreached []string
-	// Panics has up to 32 elements of Outcome.Panics, and Panicked counts the runs that have any.
+	// Panics describes up to 32 tasks that were stopped in a deferred call during a panic, and Panicked counts the runs
+	// that have such a task.
 	Panics   []string
 	Panicked int
 }

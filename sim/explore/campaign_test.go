@@ -147,6 +147,8 @@ func TestRunsGoToTheScenarioThatIsChosen(t *testing.T) {
 	toys := []explore.Scenario{safeScenario, rare, safeScenario}
 	left, opened := 60, map[int]bool{}
 	reports := campaign(t, explore.Campaign{
+		// Choose picks the scenario of the next run from open, the indexes of the scenarios that may still get runs. It
+		// returns -1 to end the campaign.
 		Scenarios: toys, Seeds: 50, TwinEvery: -1, Choose: func(open []int) int {
 			for _, scenario := range open {
 				opened[scenario] = true

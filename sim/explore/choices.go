@@ -97,7 +97,8 @@ func (c Choices) without(key string) Choices {
 	return rest
 }
 
-// streams returns the names of the streams, with their kinds, in the order of shrink.Keys.
+// streams returns the names of the streams, each preceded by the kind of its choices, such as "pick". They are in the
+// order in which shrinking tries them (shrink.Keys).
 func (c Choices) streams() []string {
 	var streams []string
 	for _, key := range shrink.Keys(c) {

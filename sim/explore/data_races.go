@@ -22,7 +22,7 @@ func isSimulatedRace(f *Failure, config map[string]string) bool {
 
 // replayRace is called with the result of the first replay of a simulated data race, and replays it again if needed.
 // The file may come from an earlier release of windtunnel, whose use of the detector missed another race that comes
-// first in the same run. So the last replays use that release's settings.RaceMode.
+// first in the same run. So the last replays use the detector as that release did (settings.RacesAsReleased).
 func replayRace(f File, body Body, answer Answer) (_ Answer, err error) {
 	if answer.Verdict == Gone && !settings.DetectsDataRaces(answer.Outcome.config()) {
 		return Answer{}, fmt.Errorf("replay: %w", errNoDetector)

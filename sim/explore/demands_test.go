@@ -12,7 +12,8 @@ import (
 )
 
 // partly returns a report that meets only some of the demands in demanded. Fault.Biting counts the injections that took
-// effect. Eventual.Early counts the runs that ended before the condition was due.
+// effect. An Eventual is a condition that must eventually become true. Its Early counts the runs that ended before the
+// condition was due, and its Excused the runs that did not have to meet it.
 func partly() explore.Report {
 	return explore.Report{
 		Scenario: "s", Runs: 7, Virtual: time.Second,

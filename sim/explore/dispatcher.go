@@ -40,8 +40,8 @@ type tally struct {
 	failures      []failing
 	diverged      *Divergence // the first seed that had two different traces, or nil
 
-	passed, failed, unrepeated, undecided, panicked int      // see Report
-	vacuous, undone, unreached, panics              []string // see Report
+	passed, failed, unrepeated, undecided, panicked int      // numbers of runs; see add
+	vacuous, undone, unreached, panics              []string // names from the runs' outcomes; see add
 }
 
 // failing is the earliest run (Ran) that failed with a key, and the number of runs that failed with that key.

@@ -76,8 +76,9 @@ func (e Exhaustive) Explore(ctx context.Context) (Exhausted, error) {
 	if err != nil || done.Found != nil || !t.hasDrawnMode {
 		return done, err
 	}
-	// The body has asked how to treat pools, so it runs under the race detector. Search again with the pools left
-	// alone.
+	// The body's World has asked the chooser for a race mode, which it does only under the race detector. The first
+	// search had the default mode, which empties each sync.Pool between tasks. Search again with RacesLenient, which
+	// leaves the pools alone.
 	t = &tree{reduce: e.Reduce}
 	t.mode = settings.RacesLenient
 	lenient, err := e.search(ctx, t)
@@ -98,7 +99,8 @@ func (e Exhaustive) search(ctx context.Context, t *tree) (Exhausted, error) {
 	for done.Schedules+done.Twins < e.Most && ctx.Err() == nil {
 		t.begin()
 		outcome := e.Scenario.Body(t, false)
-		// A blocked run is aborted before the end of its path, which is no divergence.
+		// A run in which a task has blocked outside the simulation is aborted before it has made all the decisions in
+		// t.path. That does not show nondeterminism.
 		givenUp := outcome.Failure != nil && outcome.Failure.Blocked
 		if !givenUp && (t.diverged || t.depth < len(t.path)) {
 			return done, fmt.Errorf("exhaustive search of %s, schedule %d: %w", e.Scenario.Name,

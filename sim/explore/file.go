@@ -145,8 +145,9 @@ func ReadFile(path string) (File, error) {
 	return f, nil
 }
 
-// Decode parses a failure file strictly: an unknown field or feature, a missing field or trailing text is an error
-// that names it.
+// Decode parses a failure file strictly. It returns an error that names an unknown field, a missing field or trailing
+// text. It also refuses a file whose Config needs a feature (an optional behavior of the simulator) that this version
+// lacks.
 func Decode(data []byte) (File, error) {
 	var f File
 	decoder := json.NewDecoder(bytes.NewReader(data))

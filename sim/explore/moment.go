@@ -36,7 +36,7 @@ type Moment struct {
 }
 
 // A step counts as decisive if the fraction of failing continuations rises there by at least minJump/jumpOf. A smaller
-// rise is chance, or a gradual change.
+// rise is taken for chance, or for a gradual change.
 const (
 	minJump = 2
 	jumpOf  = 5

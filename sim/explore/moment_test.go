@@ -17,7 +17,7 @@ import (
 // armedRun is a run of 40 steps that each make a choice among 20 answers. Step 10 arms the failure with one answer in
 // twenty, and step 30 then triggers it with half of the answers.
 func armedRun(chooser choice.Chooser, keep bool) explore.Outcome {
-	follower, _ := chooser.(choice.Follower)
+	follower, _ := chooser.(choice.Follower) // A Follower is a Chooser that tracks the steps of its run.
 	recorder := trace.NewRecorder(0)
 	if keep {
 		recorder = trace.NewRecorder(trace.All)

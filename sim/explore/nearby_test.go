@@ -75,6 +75,7 @@ func TestAPassingReplayTriesABoundedNumberOfSimilarSchedules(t *testing.T) {
 
 func TestAFailureOfASimilarScheduleCountsOnlyIfItRepeats(t *testing.T) {
 	file, _ := armedFailure(t)
+	// fickle fails only in runs that do not keep their trace, so its failure does not repeat in a run that does.
 	fickle := func(_ choice.Chooser, keep bool) (o explore.Outcome) {
 		if !keep {
 			o.Failure = &explore.Failure{Key: file.Failure.Key}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Branch counts the runs that asked whether to take a rare branch (core.Env.Rare), and those that took it.
+// Branch counts the runs that asked whether to take a rare branch (core.Env.Rare), and the runs that took it.
 type Branch struct {
 	Point        string // the name of the branch
 	Asked, Taken uint64

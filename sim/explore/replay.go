@@ -22,14 +22,16 @@ type Answer struct {
 	Nearby string
 	Tried  int // number of similar schedules that were tried
 	// Failed is the number of similar schedules that had another failure, or a failure that did not repeat. Undecided
-	// is the number whose outcome has Unknown set. Other is the first failure of the schedules in Failed, or nil if
+	// is the number in which a check ran out of time. Other is the first failure of the schedules in Failed, or nil if
 	// that failure did not repeat.
 	Failed, Undecided int
 	Other             *Found
 	// Platform has a sentence for each way in which the CPU, the Go release or a server differs from the file's.
 	Platform []string
 
-	changedSettings []draw // the settings that the replay drew and that the file lacks, or has with other values
+	// changedSettings has the settings, which are configuration values that a run draws, in which the replay differs
+	// from the file: the file lacks them, or has other values.
+	changedSettings []draw
 }
 
 // Followed reports whether the replay has made all recorded choices, with the recorded settings and on the recorded

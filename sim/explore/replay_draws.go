@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// draw is the choice by which a run has drawn a setting.
+// draw is the choice by which a run has drawn a setting, which is a named value of its configuration, such as a size.
 type draw struct {
 	setting, key string
 	alternatives int
@@ -56,8 +56,9 @@ func (w *drawWatcher) Choose(c choice.Choice) int {
 // address matches a pointer or a function as package fmt prints it, which differs from build to build.
 var address = regexp.MustCompile(`0x[0-9a-f]{5,}`)
 
-// unfit returns the draws whose settings the file lacks, or has with another value than now, the settings of the
-// replay. A different version of the simulator counts as such a draw, too.
+// unfit returns the draws that do not fit the failure file: the file lacks their setting, or has another value for it
+// than the replay has. now has the settings of the replay. A different version of the simulator counts as such a draw,
+// too.
 func (w *drawWatcher) unfit(now []Setting) (unfit []draw) {
 	for _, d := range w.draws[:w.due] {
 		recorded, isRecorded := w.file.Config[d.setting]

@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// platformChanges returns a sentence for each part of the platform in which a replay differs from its file.
+// platformChanges returns a sentence for each difference between the platform of a replay and the platform that its
+// failure file records: in the CPU architecture, the version of Go, or the program of a server.
 func platformChanges(f File, replay Outcome) (changes []string) {
 	if replay.Go == "" {
 		return nil

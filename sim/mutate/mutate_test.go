@@ -75,12 +75,12 @@ func TestApplySaysWhyAMutantDoesNotFit(t *testing.T) {
 		change func(e *Edit)
 		want   string
 	}{
-		"file gone":     {func(e *Edit) { e.File = "no.go" }, "no.go: the mutant does not apply"},
-		"function gone": {func(e *Edit) { e.Func = "Drain" }, "Drain is there 0 times"},
-		"old gone":      {func(e *Edit) { e.Old = "a.balance++" }, "the old text is there 0 times"},
-		"old twice":     {func(e *Edit) { e.Old = "balance" }, "the old text is there 2 times"},
-		"old no Go":     {func(e *Edit) { e.Old = "'" }, "the old text is not Go"},
-		"new no Go":     {func(e *Edit) { e.New = "a.balance {" }, "the changed file does not parse"},
+		"file gone":        {func(e *Edit) { e.File = "no.go" }, "no.go: the mutant does not apply"},
+		"function gone":    {func(e *Edit) { e.Func = "Drain" }, "Drain is there 0 times"},
+		"old text gone":    {func(e *Edit) { e.Old = "a.balance++" }, "the old text is there 0 times"},
+		"old text twice":   {func(e *Edit) { e.Old = "balance" }, "the old text is there 2 times"},
+		"old text invalid": {func(e *Edit) { e.Old = "'" }, "the old text is not Go"},
+		"new text invalid": {func(e *Edit) { e.New = "a.balance {" }, "the changed file does not parse"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := whole

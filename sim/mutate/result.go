@@ -16,7 +16,7 @@ type Verdict string
 // and each independent search starts from a base seed of its own.
 const (
 	Caught Verdict = "caught" // by the named check
-	// Caught by the first schedule of every base seed, so it says nothing about the search.
+	// Blunt means that the first schedule of every base seed catches the mutant, so it says nothing about the search.
 	Blunt          Verdict = "blunt"
 	Survived       Verdict = "survived"        // the search has missed it on more than one in 20 base seeds
 	WrongInvariant Verdict = "wrong invariant" // the named invariant held, but others failed
@@ -91,6 +91,7 @@ func WriteScoreboard(w io.Writer, results []Result) error {
 	fmt.Fprintf(table, "MUTANT\tVERDICT\t%sSEEDS\tCAUGHT BY\tWHAT\n", cells(names, strings.ToUpper))
 	for _, r := range results {
 		seeds := "-"
+		// KilledAt has one element for each base seed: the number of the first schedule that caught the mutant, or 0.
 		if of := len(r.mainScore().KilledAt); of > 0 {
 			seeds = fmt.Sprintf("%d of %d", r.mainScore().Caught(), of)
 		}
@@ -127,6 +128,8 @@ const minForBlunt = 5
 func (r *Result) decide() {
 	score := r.mainScore()
 	others, frequentKey := 0, ""
+	// Others counts, by the key of the failure, the base seeds on which only a check other than the named invariant
+	// failed.
 	for _, key := range slices.Sorted(maps.Keys(score.Others)) {
 		others += score.Others[key]
 		if frequentKey == "" || score.Others[key] > score.Others[frequentKey] {

@@ -28,10 +28,10 @@ func TestQuantilesAreMeasuredValuesAndAMissSortsLast(t *testing.T) {
 		"twenty": {
 			[]int{20, 19, 18, 17, 16, 15, 14, 13, 12, 11, 10, 9, 8, 7, 6, 5, 4, 3, 2, 1}, "10 / 19",
 		},
-		"some never":  {[]int{0, 3, 0, 1, 2}, "3 / > 1,000"},
-		"mostly":      {[]int{0, 0, 1}, "> 1,000 / > 1,000"},
-		"never":       {[]int{0, 0, 0, 0}, "> 1,000 on 4 of 4"},
-		"a great one": {[]int{12034}, "12,034 / 12,034"},
+		"two misses":     {[]int{0, 3, 0, 1, 2}, "3 / > 1,000"},
+		"mostly misses":  {[]int{0, 0, 1}, "> 1,000 / > 1,000"},
+		"never":          {[]int{0, 0, 0, 0}, "> 1,000 on 4 of 4"},
+		"a large number": {[]int{12034}, "12,034 / 12,034"},
 	} {
 		require.Equal(t, c.want, Score{Schedules: 1000, KilledAt: c.killedAt}.String(), name)
 	}
@@ -209,16 +209,18 @@ func TestAMutantThatDoesBadlyOnFewBaseSeedsIsMeasuredOnMore(t *testing.T) {
 	quick, err := Run(t.Context(), config, mutants[:1])
 	require.NoError(t, err)
 
+	// before is the stored score: the number of schedules that it took to catch the mutant, as a median and for each of
+	// the first base seeds. repeats says that the mutant must be measured again, on more base seeds.
 	for name, c := range map[string]struct {
 		before  Recorded
 		repeats bool
 		want    Verdict
 	}{
-		"as it was":                 {NewRecord(full)["caught"], false, Caught},
-		"other schedules, as soon":  {Recorded{Median: median, First: []int{2, 2, 2}}, false, Caught},
-		"much slower":               {Recorded{Median: 1, First: []int{1, 1, 1}}, true, Slower},
-		"the same three, by chance": {Recorded{Median: 1, First: full[0].mainScore().KilledAt[:3]}, false, Slower},
-		"not measured":              {Recorded{}, false, Caught},
+		"unchanged":                {NewRecord(full)["caught"], false, Caught},
+		"only the median is equal": {Recorded{Median: median, First: []int{2, 2, 2}}, false, Caught},
+		"much slower":              {Recorded{Median: 1, First: []int{1, 1, 1}}, true, Slower},
+		"same first three results": {Recorded{Median: 1, First: full[0].mainScore().KilledAt[:3]}, false, Slower},
+		"not measured":             {Recorded{}, false, Caught},
 	} {
 		record := Record{"caught": c.before}
 		require.Equal(t, c.repeats, record.needsMoreSeeds(quick[0]), name)

@@ -33,6 +33,8 @@ func (e *ending) Do() {
 	time.Sleep(time.Millisecond)
 }
 
+// However a run ends, the checker must count it, as failed or as set aside. The checker is what ops.Check uses to
+// search concurrent calls of a type.
 func TestEveryEndOfARunIsCounted(t *testing.T) {
 	kill := func() {
 		self, _ := os.FindProcess(os.Getpid())

@@ -22,7 +22,7 @@ func (c *checker) newBudget() stepBudget {
 	if !c.underScheduler {
 		return stepBudget{}
 	}
-	if c.isGenerated() {
+	if c.isGenerated() { // whether windtunnel has generated the test
 		return stepBudget{until: records.Steps() + program.GeneratedBudget}
 	}
 	return stepBudget{until: records.Steps() + budgetSteps}
@@ -36,16 +36,17 @@ func (c *checker) allowsRun() bool {
 	return !c.budget.spent
 }
 
-// judgeAndCount judges a concurrent run, and adds the outcome to the account. Judging has its own step budget for
-// further sequential runs. If that budget runs out, only a call that hangs or panics is a finding, because the call has
-// returned in every sequential order. Any other suspected finding is set aside as unconfirmed.
+// judgeAndCount judges a concurrent run against the specification, which has the results of the program's sequential
+// runs, and adds the outcome to the account. Judging has its own step budget for further sequential runs. If that
+// budget runs out, only a call that hangs or panics is a finding, because the call has returned in every sequential
+// order. Any other suspected finding is set aside as unconfirmed.
 func (s *specification) judgeAndCount(o outcome) program.Kind {
 	c, outer := s.c, s.c.budget
 	defer func() { c.budget = outer }()
 	c.budget = c.newBudget()
 	kind := s.judge(o)
 	isOurs := kind == program.Hang && s.isOurHang(o) // the hang may come from a wrong guess of the test generator
-	if isOurs || s.isRareResult(kind, o) {
+	if isOurs || s.isRareResult(kind, o) {           // the finding needs no concurrency, only a rare random result
 		kind = ""
 	}
 	s.noteCalls(o)
@@ -66,7 +67,7 @@ func (s *specification) judgeAndCount(o outcome) program.Kind {
 		c.runs.SetAside(account.Inconclusive, 1)
 	default:
 		c.runs.Passed++
-		s.noteUncompared(o)
+		s.noteUncompared(o) // records which results could not be compared
 	}
 	return ""
 }

@@ -100,12 +100,13 @@ func MayLeak() Setting { return func(c *checker) { c.mayLeak = true } }
 
 // checker is one call of Check.
 type checker struct {
-	t                *testing.T
-	construct        reflect.Value
-	subject          reflect.Type // the type under test
-	operations       []Operation
-	values           map[reflect.Type]func(choice int) reflect.Value // the functions passed to Arg, by type
-	pairs            [][2]string                                     // the pairs of operations passed to Beside
+	t          *testing.T
+	construct  reflect.Value
+	subject    reflect.Type // the type under test
+	operations []Operation
+	values     map[reflect.Type]func(choice int) reflect.Value // the functions passed to Arg, by type
+	// The pairs of operations that the user wants called concurrently; see Beside.
+	pairs            [][2]string
 	patience         time.Duration
 	acceptsAnyResult bool
 	mayLeak          bool
@@ -124,8 +125,10 @@ type checker struct {
 	// realTime reports that calls take real time, so that only panics, crashes and data races are findings.
 	realTime bool
 
-	isShrinking    bool     // the current programs are attempts to shrink a finding
-	rareControl    bool     // this is a control run for a wrong result; see program.Work.IsRareControl
+	isShrinking bool // the current programs are attempts to shrink a finding
+	// RareControl reports that this is a control run, which tests whether a sequential run can also give a wrong
+	// result, rarely and at random.
+	rareControl    bool
 	rareOperations []string // the keys of the operations whose results have differed between equal sequential runs
 	called         calledOperations
 

@@ -43,6 +43,7 @@ const maxSearches = 30
 func findBug(t *testing.T, construct any, operations ...any) (program.Finding, string) {
 	t.Helper()
 	c := newChecker(t, construct, operations)
+	// minTry and maxTry bound the time for which shrinking tries each simpler program.
 	c.reduction = reduction{total: 5 * time.Minute, minTry: 1, maxTry: 1}
 	require.NoError(t, c.validate("", 0))
 	for range maxSearches {
@@ -354,7 +355,7 @@ func TestStatesThatDependOnTimeAreNotCompared(t *testing.T) {
 		[]any{(*counter).Serve, (*counter).Served})
 	for text, c := range map[string]*checker{
 		"25@Wait;after:Available": buckets,  // 25 goroutines call Wait, and then Available is called
-		"25@Serve;after:Served":   counters, // the last calls return after the time limit of Patience
+		"25@Serve;after:Served":   counters, // the last calls return after they have counted as hung
 		"8@Touch;after:Expired":   sessions,
 	} {
 		require.NoError(t, c.validate("", 0))

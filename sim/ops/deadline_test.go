@@ -20,6 +20,7 @@ func TestACallThatAlsoBlocksSequentiallyBeforeADeadlineIsNoHang(t *testing.T) {
 		Named("Write", func(p *pipe) (int, error) { return p.out.Write([]byte{1}) }),
 	})
 	require.NoError(t, c.validate("", 0))
+	// "before:" marks a setup call, whose numbers select its arguments. ";" separates the goroutines.
 	p, err := program.Parse("before:Limit.0.3;Write,Write;Read")
 	require.NoError(t, err)
 	// s has the outcomes of the sequential orders, and s.judge compares a concurrent run with them.

@@ -51,7 +51,8 @@ type run struct {
 	calls []callRecord
 	clock int64 // the logical clock; see now
 
-	blocked      []int // the calls that have not returned within Patience in a sequential order
+	// blocked has the calls that have not returned in a sequential order within Patience, the time limit for a call.
+	blocked      []int
 	knownBlocked []int // like blocked, from an earlier run of the same order
 
 	callTimedOut     bool   // a call did not return within Patience

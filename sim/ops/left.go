@@ -74,6 +74,7 @@ func surplus(left, others []program.Goroutine) (more []program.Goroutine) {
 // sequential runs. It is only a cheap filter before the method leaks, because the counts include goroutines that
 // earlier runs have left. s has the sequential runs of a generated program, s.p, and s.c is its checker.
 func (s *specification) mayHaveLeaked(o outcome) bool {
+	// An operation that closes the value, such as Close, has the field last set.
 	return !s.c.mayLeak && o.left > s.left &&
 		slices.ContainsFunc(s.p.Calls(), func(call program.Call) bool { return s.c.operation(call.Operation).last })
 }
@@ -126,6 +127,7 @@ func (s *specification) isOurHang(o outcome) bool {
 		return true
 	}
 	s.leftGoroutines = s.c.takeCensus().startedBy(o.run)
+	// isSequential says that a sequential run blocks in the same calls, so the hang may be by design.
 	isSequential := slices.ContainsFunc(s.runs, func(r sequentialRun) bool {
 		return r.covers(o, running) || s.c.overdraws(s.p) && slices.Equal(r.waitingOperations(), o.waitingOperations())
 	})

@@ -92,6 +92,7 @@ func operationName(argument ast.Expr) (name string, ok bool) {
 		return e.Name, true
 	case *ast.CallExpr:
 		switch calledName(e.Fun) {
+		// These are the functions of this package that return a Setting.
 		case "Arg", "Beside", "Patience", "AnyResult", "MayLeak":
 			return "", false
 		}

@@ -8,7 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A program is a generated set of concurrent calls. Beside names pairs of operations that are to run concurrently.
+// A program is a generated set of concurrent calls. The setting Beside names pairs of operations that are to run
+// concurrently, and a program's field Beside has the calls of each goroutine. A program calls a Once operation at most
+// once, and a First operation only before its goroutines start.
 func TestBesideAimsHalfOfTheProgramsAtItsPairs(t *testing.T) {
 	checkerWith := func(s Setting) *checker {
 		return newChecker(t, func() *sync.Map { return &sync.Map{} },

@@ -76,18 +76,22 @@ const (
 func (c *checker) runPrograms(w program.Work) (*program.Finding, progress) {
 	out := reporter(w)
 	var done progress
+	// A rare control run tests whether a sequential run can also give the wrong result, rarely and at random.
 	c.runs, c.isShrinking, c.rareControl = account.Account{}, w.Only != "" && !w.Seeded, w.IsRareControl()
 	watchesTest := !w.Seeded && !c.t.Failed() // windtunnel test sees such a failure by itself.
 	started, limit := time.Now(), maxGoroutines
 	if w.Seeded {
 		limit = maxSeededGoroutines
 	}
-	if !w.Repeats && !w.Specify { // a single program that is known to fail runs without a step budget
+	// Repeats says that the program is known to fail, and Specify asks only for its sequential results. Neither gets a
+	// budget, which limits the steps of a run.
+	if !w.Repeats && !w.Specify {
 		c.budget = c.newBudget()
 	}
 	for (w.For == 0 || time.Since(started) < w.For) && runtime.NumGoroutine() < limit &&
 		!c.processUnusable && !c.constructorFailed {
 		p, ok := c.next(w, done.Programs)
+		// isSurveyOver reports that a test which windtunnel has generated should continue in a new process.
 		if !ok || c.isSurveyOver() {
 			break
 		}

@@ -21,9 +21,9 @@ import (
 
 // childResult is the result of a child process that has run programs, the generated sets of concurrent calls.
 type childResult struct {
-	progress
-	found  *program.Finding
-	misuse string // the output of a sequential run in which a call panicked or the process crashed
+	progress // how many programs the child has tried, and how their runs have ended
+	found    *program.Finding
+	misuse   string // the output of a sequential run in which a call panicked or the process crashed
 }
 
 const (
@@ -34,6 +34,7 @@ const (
 // runInChild runs work in a child process, so that a crash ends only the child.
 func (c *checker) runInChild(parent context.Context, w program.Work) (childResult, error) {
 	w.Test = c.t.Name()
+	// w.For is the time for the search, and maxRunning is the time limit of one run.
 	ctx, cancel := context.WithTimeout(parent, startTime+2*w.For+maxRunning)
 	defer cancel()
 	binary, err := os.Executable()
@@ -101,7 +102,8 @@ func (b *limitedBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// readChildResult reads the reports in a process's output. ended is how it exited.
+// readChildResult reads the reports in a process's output. Each report has a word that names its kind, and a JSON
+// value. ended is the error with which the process exited.
 func readChildResult(output []byte, ended error) (childResult, error) {
 	var p childResult
 	var last program.Begun
@@ -155,7 +157,7 @@ func readChildResult(output []byte, ended error) (childResult, error) {
 		p.runs.Failed++
 		p.found = &program.Finding{Kind: program.Crash, Test: last.Test, Program: last.Program, Text: text}
 	case crashBegins.MatchString(message):
-		p.runs.SetAside(account.NoOrder, 1)
+		p.runs.SetAside(account.NoOrder, 1) // no sequential order exists to compare the run with
 		p.misuse = text
 	default:
 		p.runs.SetAside(account.NoResult, 1)

@@ -22,7 +22,8 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 	}
 	// waits reports whether every call that never returned in o also never returned in the sequential run r.
 	waits := func(r sequentialRun) bool { return r.covers(o, running) }
-	// This is a finding only for an operation marked with Returns.
+	// A call that also hangs in a sequential run is a finding only if its operation is marked with Returns, which
+	// requires that it always returns.
 	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) {
 		return text + "this also happens when the calls follow each other\n"
 	}

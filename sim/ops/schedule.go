@@ -20,7 +20,9 @@ func includeThisGoroutine() { records.Exempt(false) }
 // reporter returns the Reporter to which a child process reports its progress. w is the work that the process was
 // given.
 func reporter(w program.Work) program.Reporter {
-	if w.Seeded { // Keep writing to stdout: each write is a point, and failure files identify points by number.
+	// Seeded means under the seeded scheduler. The output must still go to stdout, too: each write is a scheduling
+	// point, and failure files identify points by number.
+	if w.Seeded {
 		return program.Reporter{Out: io.MultiWriter(records.Program, os.Stdout)}
 	}
 	return program.Reporter{Out: os.Stdout}

@@ -73,6 +73,8 @@ func (c *checker) search(ctx context.Context) (*program.Finding, progress, error
 	}
 	found, total, misuse, err := c.searchFor(ctx, w)
 	virtual := total.runs
+	// inRealTime is the control run for a failure that virtual time may have caused: it repeats the search in real
+	// time. account.Decide calls it if needed, and returns the reason for setting the failure aside.
 	inRealTime := func(account.Control) account.Outcome {
 		w.RealTime = true
 		// Misuse is ignored here: a sequential run that crashes in real time may only need longer pauses.
@@ -172,7 +174,7 @@ func (c *checker) searchSeeded(w program.Work) (*program.Finding, progress, erro
 	case named:
 		w.Programs, w.Repeats, w.Runs = []string{text}, true, 1
 	case w.Count == 0:
-		if w.Specify { // Without a program, Specify only checks that the constructor works.
+		if w.Specify { // Specify asks for a program's sequential results. Without one, try the constructor.
 			err = c.tryConstructor()
 		}
 		return nil, progress{}, err

@@ -7,7 +7,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 )
 
-// moreSequentialRuns is how often each sequential order is run for a Specification.
+// moreSequentialRuns is how often each sequential order of a program's calls is run for a Specification, the list of
+// the results that these calls may have.
 const moreSequentialRuns = 10
 
 // specifySteps bounds the scheduler steps of the repeated sequential runs of a test that --types has generated. It is

@@ -47,6 +47,8 @@ func (s *sessions) Logins() int { return s.logins.Add(0) }
 func TestResultsThatVaryAreNotCompared(t *testing.T) {
 	c := newChecker(t, newSessions, []any{(*sessions).Login, (*sessions).Tokens})
 	require.NoError(t, c.validate("", 0))
+	// Each text is a program: the calls that a test makes. Commas separate sequential calls, and semicolons separate
+	// goroutines. "before:" and "after:" mark the calls before and after the concurrent part.
 	for _, text := range []string{"Login;Tokens", "before:Login,Login,Login;Tokens;Login;after:Tokens", "4@Login"} {
 		found, done := c.runPrograms(program.Work{Programs: []string{text}, Runs: 20})
 		require.Nil(t, found, text)

@@ -107,7 +107,8 @@ func (s *specification) judge(o outcome) program.Kind {
 	switch {
 	case !s.explainsState(o, panicked):
 		return program.Panics // checked first: other calls may hang on a lock that the panicking call still holds
-	case o.end > deadlock, s.repeatedCallBlocks(o), s.c.realTime: // The run is undecided, or cannot be judged.
+	// The run has not ended, but is not known to be deadlocked; or it cannot be judged.
+	case o.end > deadlock, s.repeatedCallBlocks(o), s.c.realTime:
 		return ""
 	case !s.explainsState(o, running) || s.brokenPromise(o):
 		return program.Hang

@@ -66,8 +66,9 @@ func Budget(t *testing.T, o Options, scenarios []Scenario) []explore.Report {
 	return s.reports()
 }
 
-// shareRuns returns the values of Campaign.Seeds and Campaign.Choose with which scenarios take turns, each until it has
-// had its runs.
+// shareRuns makes the scenarios take turns, each until it has had its runs. most is the value for Campaign.Seeds, the
+// limit on the runs of any scenario. choose is the value for Campaign.Choose, which picks the scenario for the next
+// run.
 func shareRuns(members []*member, atLeast int) (most int, choose func(open []int) int) {
 	limits := make([]int, len(members))
 	for i, m := range members {
@@ -95,8 +96,8 @@ func shareRuns(members []*member, atLeast int) (most int, choose func(open []int
 	}
 }
 
-// announceFailures returns a Campaign.Each that names the first failure of each scenario at once, because the full
-// report has to wait for all other scenarios. With -failfast, it calls stop.
+// announceFailures returns a callback for each finished run (Campaign.Each). The callback prints the first failure of
+// each scenario at once, because the full report has to wait for all other scenarios. With -failfast, it calls stop.
 func (s *suite) announceFailures(w io.Writer, stop func()) func(explore.Ran) {
 	announced := map[string]bool{}
 	return func(ran explore.Ran) {

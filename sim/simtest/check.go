@@ -44,7 +44,7 @@ func CheckWith(t *testing.T, o Options, body func(r *check.Run)) explore.Report 
 // suite is the common part of Check, Budget, Exhaust and FuzzCheck: scenarios, and how to run them.
 type suite struct {
 	options       Options
-	isWholeSearch bool // no flag has narrowed the search, so unmet demands are failures
+	isWholeSearch bool // no flag has narrowed the search, so an unreached coverage state or fault is a failure
 	members       []*member
 	pipeline      *findings.Pipeline // runs the search, and stores its failures
 	running       sync.Mutex         // with Options.SeedCryptoRand, held by the run that uses crypto/rand
@@ -130,6 +130,7 @@ func (f finding) account() account.Account { return findings.AccountOf(f.report)
 // reportTo reports what is wrong, under the name of the test.
 func (f finding) reportTo(t *testing.T) {
 	t.Helper()
+	// A watermark is the highest value of a quantity that the runs record, such as the length of a queue.
 	if marks := f.report.DescribeWatermarks(); marks != "" {
 		t.Log("highest: " + marks)
 	}
@@ -199,7 +200,8 @@ func (s *suite) explore(ctx context.Context, t *testing.T, members []*member, c 
 	var onFailure func(*findings.Cause)
 	if len(s.members) > 1 {
 		s.setFolder(t)
-		onFailure = func(*findings.Cause) {} // Search then stores each failure, which waits for the other scenarios.
+		// With a callback, Search stores each failure at once, instead of after all scenarios have been searched.
+		onFailure = func(*findings.Cause) {}
 		var stop context.CancelFunc
 		ctx, stop = context.WithCancel(ctx)
 		defer stop()

@@ -19,9 +19,10 @@ const (
 	longRound   = 16 // schedules in each later round
 )
 
-// furtherRound returns the number of schedules of a round, and its TwinEvery (every how many seeds one is run twice, to
-// check determinism), given the TwinEvery of the options. By default a campaign runs its first seeds twice, which would
-// take half of a short round. So only the first short round repeats seeds.
+// furtherRound returns the number of schedules of an additional round, and the round's TwinEvery, given the TwinEvery
+// of the options. A TwinEvery of n runs every nth seed twice, to check determinism, and -1 runs no seed twice. By
+// default a campaign runs its first seeds twice, which would take half of a short round. So only the first short round
+// repeats seeds.
 func furtherRound(round, twinEvery int) (seeds, twins int) {
 	switch {
 	case round >= shortRounds:

@@ -80,7 +80,7 @@ func TestRareStateIsLookedForFurther(t *testing.T) {
 }
 
 // twoRareBranches is the body of a run whose only node may take a rare branch at two points. rare is the value of
-// sim.Config.Rare: if it is empty, no rare branch is taken.
+// sim.Config.Rare: any name, such as "shy", enables rare branches. If it is empty, no rare branch is taken.
 func twoRareBranches(r *check.Run, rare string) {
 	w := r.World(sim.Config{Rare: rare})
 	w.Workload(w.AddNode("n1", func(core.Env) {}), "work", func(env core.Env) {

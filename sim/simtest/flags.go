@@ -63,7 +63,7 @@ func (o Options) withFlags() (Options, error) {
 	if *simFlags.strategy != "" {
 		o.Strategy = *simFlags.strategy
 	}
-	_, err := requestedPictures()
+	_, err := requestedPictures() // checks the files that -sim.trace and -sim.export ask for
 	return o, err
 }
 

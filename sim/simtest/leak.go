@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// leaks describes the goroutines that a finding's runs left behind. It ignores a blocked run, which is a failure by
-// itself and leaves goroutines that cannot be ended.
+// leaks describes the goroutines that were left behind by the runs of a finding, the result of a scenario's search. It
+// ignores a blocked run (one in which a task waits outside the simulator's control), which is a failure by itself and
+// leaves goroutines that cannot be ended.
 func (f finding) leaks() []string {
 	for _, found := range f.report.Found {
 		if found.Outcome.Failure.Blocked {

@@ -19,7 +19,7 @@ func replayCommand(test, file string) string {
 // root.
 func seedCommand(test string, found explore.Found) string {
 	command := testCommand(test)
-	// The seed alone does not reproduce the run, as in an exhaustive search.
+	// Only a random search can be repeated from its seed alone; an exhaustive search, for example, cannot.
 	if found.File.Strategy != explore.Random.Name {
 		return command
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// rerunRequest returns the request of the parent process, if that has started this process to rerun seeds. This file
-// has both sides of that check, which shows whether a seed gives the same trace in two processes.
+// rerunRequest returns the parent process's request, if the parent has started this process to rerun seeds. The parent
+// does so to check that a seed gives the same trace in two processes. This file has the code of both processes.
 func rerunRequest(t *testing.T) (explore.RerunRequest, bool) {
 	t.Helper()
 	request, is, err := explore.RerunRequested()

@@ -18,7 +18,7 @@ const (
 	Log                 // the program logged a line; neither numbered nor hashed
 	Send                // a message left
 	Deliver             // a message arrived; its cause is the send
-	Drop                // a message was lost, alone or in the tail of a broken connection
+	Drop                // a message was lost, alone or with all that was in flight on a broken connection
 	Fault               // a fault began or ended
 	Node                // a node booted, crashed, was paused or resumed
 	Clock               // a clock was changed

@@ -15,6 +15,7 @@ import (
 // concurrently, and must report nothing.
 func TestUMPSCQueue(t *testing.T) {
 	type line = xsync.UMPSCQueue[int]
+	// ops.Once marks an operation that a generated program calls at most once.
 	ops.Check(t, xsync.NewUMPSCQueue[int], (*line).Enqueue, ops.Once((*line).Dequeue))
 }
 

@@ -16,7 +16,8 @@ import (
 // finding here is a false alarm.
 //
 // An operation in ops.First is called before the goroutines start, and an operation in ops.End after they have
-// returned. An operation in ops.Last is the last call of its goroutine.
+// returned. An operation in ops.Last is the last call of its goroutine. With ops.AnyResult, results are not compared,
+// and only panics, hangs and leaks are findings.
 func TestSyncMap(t *testing.T) {
 	ops.Check(t, func() *sync.Map { return &sync.Map{} }, (*sync.Map).Load, (*sync.Map).Store, (*sync.Map).LoadOrStore,
 		(*sync.Map).LoadAndDelete, (*sync.Map).Delete, (*sync.Map).Swap, (*sync.Map).CompareAndSwap,

@@ -42,6 +42,7 @@ func TestBulkhead(t *testing.T) {
 		b.ReleasePermit()
 		return nil
 	}
+	// With ops.AnyResult, results are not compared: only panics, hangs and leaks are findings.
 	ops.Check(t, func() limit { return bulkhead.New[int](2) }, ops.Named("Use", use), limit.TryAcquirePermit,
 		limit.AcquirePermitWithMaxWait, ops.AnyResult())
 }

@@ -26,7 +26,7 @@ type Arrival struct {
 	At    core.Instant // when it arrived, by the receiver's monotonic clock
 }
 
-// Reading is the time of a job at the arrival of a heartbeat.
+// Reading is the time that a job's clock showed when a heartbeat arrived. It is sent to the sender of that heartbeat.
 type Reading struct {
 	Stamp            uint64 // the Stamp of the heartbeat
 	Earliest, Latest stats.Time

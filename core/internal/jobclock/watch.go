@@ -29,14 +29,14 @@ func (p *Pulse) Fields(c *wire.Coder) {
 type Watch struct {
 	last           Pulse
 	sent, answered core.Instant  // when the last pulse's heartbeat was sent, and when the response came
-	peerAlone      time.Duration // how long the peer's clock alone has stood still, less what the peer has reported
+	peerAlone      time.Duration // how long only the peer's clock has stood still, minus what the peer has reported
 }
 
 // maxDrift bounds clock drift: over a duration d, two running clocks diverge by less than d/maxDrift.
 const maxDrift = 4
 
 // Take records the pulse in the response to a heartbeat. It returns for how long this node's clock has certainly stood
-// still since the last pulse, or 0 if that is less than MinReported.
+// still since the last pulse, or 0 if that is less than MinReported (one second).
 func (w *Watch) Take(p Pulse, sent, answered core.Instant) (lost time.Duration) {
 	if p.Source == 0 {
 		return 0
@@ -83,7 +83,7 @@ func (t JobTime) Behind(own stats.Time, age, wallStep time.Duration) time.Durati
 	return lost
 }
 
-// Add returns the bounds of a clock that is ahead by d.
+// Add returns the bounds (the earliest and the latest possible time) of a clock that is ahead by d.
 func (b Bounds) Add(d time.Duration) Bounds {
 	return Bounds{stats.NewClock(b.earliest.At(d), 0), stats.NewClock(b.latest.At(d), 0), b.known, b.measured}
 }

@@ -28,7 +28,7 @@ type Recorder struct {
 	lines    []string
 	facts    []core.Event
 	timeouts []*timeout // not cancelled yet
-	polls    int        // the longest series of short waits of one signal
+	polls    int        // the most waits in a row, on one signal, that were short and ended without a notification
 }
 
 // timeout is a context that the node has made with WithTimeout.

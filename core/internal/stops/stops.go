@@ -66,7 +66,8 @@ func (o Order) unsigned() Order {
 
 func (o Order) text() []byte { return wire.Marshal(new(o.unsigned())) }
 
-// SignedBy returns the order with the proof of a gate, if the gate's endpoint has a certificate.
+// SignedBy returns the order with a gate's signature as its Proof, if the gate's endpoint has a certificate. A
+// peers.Notary is an endpoint that can sign texts and verify signatures.
 func (o Order) SignedBy(gate core.Endpoint) Order {
 	if notary, is := gate.(peers.Notary); is {
 		if proof := notary.Sign(o.text()); len(proof) <= maxProof {
@@ -149,7 +150,7 @@ func (l *List) Without(drop func(Order) bool) *List {
 	return nil
 }
 
-// Stops reports whether the list has an order that binds a job.
+// Stops reports whether the list has an order that applies to a job, whose owner is of.
 func (l *List) Stops(job string, of *Owner) bool {
 	return slices.ContainsFunc(l.All(), func(o Order) bool { return o.Job == job && o.AppliesTo(of) })
 }

@@ -23,7 +23,7 @@ type users struct {
 	work    []chan load.Turn // a channel for each user, whose Turns are its iterations; only pace changes the slice
 	changed chan struct{}    // a user waits for pace, or has ended
 
-	mu       sync.Mutex  // guards the fields below, and the calls of Assignment.Gate
+	mu       sync.Mutex  // guards the fields below, and the calls of a.MayRelease
 	crowd    *load.Crowd // decides when each user's next iteration is due
 	inFlight int
 	stopped  bool // nothing more is released

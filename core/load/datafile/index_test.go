@@ -37,10 +37,11 @@ func TestAnIndexedFileHasTheSameRowsAsAParsedFile(t *testing.T) {
 		text    string
 		options datafile.Options
 	}{
-		"plain":                    {text: "id,email,price\n" + plain.String()},
-		"from Excel":               {text: "\ufeffsep=;\r\nid;email;;price\r\n" + german.String() + ";;;\r\n"},
-		"commas stay":              {"id;email;;price\r\n" + german.String(), datafile.Options{KeepCommas: true}},
-		"below a title":            {text: "Our users\n\nid,email,price\n" + plain.String()},
+		"plain":          {text: "id,email,price\n" + plain.String()},
+		"from Excel":     {text: "\ufeffsep=;\r\nid;email;;price\r\n" + german.String() + ";;;\r\n"},
+		"decimal commas": {"id;email;;price\r\n" + german.String(), datafile.Options{KeepCommas: true}},
+		"below a title":  {text: "Our users\n\nid,email,price\n" + plain.String()},
+		// This file has no header row, so the options name the columns.
 		"without titles":           {plain.String(), datafile.Options{Columns: []string{"a", "b", "c"}}},
 		"values of several lines":  {text: "id,address\n" + quoted.String()},
 		"objects":                  {text: objects.String()},

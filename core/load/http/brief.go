@@ -40,10 +40,10 @@ func (a *Answer) parseHeader() {
 
 // readFast is the fast path for a plain response that the reader has buffered completely: a final status that is no
 // redirect, no cookies, and a body of less than limit bytes with a stated length, on a connection that stays open. For
-// any other response, or a status for which needsFullRead is true, it consumes nothing and returns false; net/http then
-// reads the response.
+// any other response, or a status for which isWanted asks for the full response, it consumes nothing and returns false;
+// net/http then reads the response.
 //
-// In a load test this is the usual case, and it needs neither an allocation nor a map of headers.
+// In a load test a plain response is the usual case, and it needs neither an allocation nor a map of headers.
 func readFast(from *bufio.Reader, limit int64, isWanted func(status int) bool) (b fastResponse, ok bool) {
 	buffered, _ := from.Peek(from.Buffered())
 	status, head := fastStatus(buffered)

@@ -76,8 +76,10 @@ func TestACheckForAbsenceNeedsABodyThatWasRead(t *testing.T) {
 		"a byte order mark": {response("", []byte("\ufeff{}"), true), noErrors, ""},
 		"no content":        {response("", nil, true), noErrors, ""},
 		"HEAD":              {response("gzip", nil, true), noException, ""},
-		"long and bad":      {response("gzip", halfOfGzip(t, "Exception"), false), noException, noException.Failure()},
-		"long and good so far": {
+		"long, with the unwanted text in the part that was read": {
+			response("gzip", halfOfGzip(t, "Exception"), false), noException, noException.Failure(),
+		},
+		"long, without the unwanted text in the part that was read": {
 			response("gzip", halfOfGzip(t, "Welcome"), false), noException, "check: " + errLongBody.Error(),
 		},
 	} {

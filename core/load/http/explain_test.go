@@ -110,7 +110,8 @@ func TestAFailureBeforeAnyResponseSaysWhatIsKnown(t *testing.T) {
 	require.Equal(t, stats.Content{}, f.Answer)
 }
 
-// A response that has already failed a check of its time is wanted as an example, even before its body is read.
+// A response that has already exceeded the time limit of a check is wanted as an example of a failure, even before its
+// body is read.
 func TestALateResponseIsKnownBeforeItsBodyIsRead(t *testing.T) {
 	var tally load.Tally
 	late := Answer{exchanges: &tally, checks: newChecks([]load.Check{{Kind: load.CheckTime, Want: "1ms"}})}

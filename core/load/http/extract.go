@@ -47,12 +47,13 @@ func NewExtractor(wanted []load.Provide) (*Extractor, error) {
 	return e, nil
 }
 
-// NeedsHeader reports whether a value is taken from the header of a response: see Call.StatusOnly.
+// NeedsHeader reports whether a value is taken from the header of a response. If so, the request must not set
+// Call.StatusOnly, which lets the client skip the header.
 func (e *Extractor) NeedsHeader() bool {
 	return slices.ContainsFunc(e.wanted, func(w extraction) bool { return w.Header+w.Cookie != "" })
 }
 
-// From returns the values that a response has. Its body must have been kept: see Call.Keep.
+// From returns the values that a response has. The request must have set Call.Keep, so that got has the body.
 func (e *Extractor) From(got Answer) (found []load.Value) {
 	document := document{answer: &got}
 	for i := range e.wanted {

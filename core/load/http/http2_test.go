@@ -60,6 +60,7 @@ func TestASlowHTTP2ConnectionIsKept(t *testing.T) {
 	one.request.target.Timeout = shortTimeout
 	require.Equal(t, load.CauseTimeout, one.exchange().Cause)
 	slow := one.origin.shared[0]
+	// silent has the connection's state at the timeout: whether it had been quiet, and the bytes received until then.
 	for slow.silent.beforeTimeout && slow.tcp.received.Load() == slow.silent.received {
 		runtime.Gosched() // until the PING is acknowledged
 	}

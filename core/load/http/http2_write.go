@@ -16,8 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// outgoing is what an HTTP/2 connection has to write, and how much flow control allows. It is part of the type shared,
-// an HTTP/2 connection that many requests share.
+// outgoing is what an HTTP/2 connection has to write, and how much flow control allows. It is embedded in the struct
+// named "shared", which is an HTTP/2 connection that many requests use at once.
 type outgoing struct {
 	queued    []*stream     // streams that are not written yet
 	uploading []*stream     // streams whose bodies are not written completely

@@ -235,7 +235,8 @@ func TestAStreamThatTheTargetResetIsNotSentAgain(t *testing.T) {
 	}
 }
 
-// Requests that had joined a connection when it ended go to the next connection, however often that happens to them.
+// A request may be assigned to a connection that ends before the request is written. It then moves to the next
+// connection, however often that happens to it.
 func TestRequestsThatWereTooLateForAConnectionAreSentOnAnother(t *testing.T) {
 	s := serveHTTP2(t, func(c *h2Conn, _ uint32) bool {
 		_ = c.WriteGoAway(math.MaxInt32, http2.ErrCodeNo, nil) // the target processes all requests that were written

@@ -91,10 +91,10 @@ func TestValuesThatAreTooLongOrInInvalidJSONAreNotProvided(t *testing.T) {
 		"longest value": {strings.Repeat("x", load.MaxValue), "", map[string]string{
 			"v": strings.Repeat("x", load.MaxValue), "h": "there",
 		}},
-		"value":         {strings.Repeat("x", load.MaxValue+1), "", map[string]string{"h": "there"}},
-		"body":          {"x", strings.Repeat(" ", maxSearched), map[string]string{"h": "there"}},
-		"two values":    {"x", "{}", map[string]string{"h": "there"}},
-		"no JSON after": {"x", "\xff", map[string]string{"h": "there"}},
+		"value too long":   {strings.Repeat("x", load.MaxValue+1), "", map[string]string{"h": "there"}},
+		"body too long":    {"x", strings.Repeat(" ", maxSearched), map[string]string{"h": "there"}},
+		"two values":       {"x", "{}", map[string]string{"h": "there"}},
+		"trailing garbage": {"x", "\xff", map[string]string{"h": "there"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			url, _ := serve(t, func(w http.ResponseWriter, _ *http.Request) {

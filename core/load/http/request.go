@@ -124,7 +124,8 @@ func hashOf(texts ...[]byte) (sum uint64) {
 	return sum
 }
 
-// maxAnswer returns how many bytes of a response's body are read.
+// maxAnswer returns how many bytes of a response's body are read: the target's limit, if it has one, but no more than
+// atMost.
 func (r *Request) maxAnswer(atMost int64) int64 {
 	if r.target.MaxAnswer == 0 {
 		return atMost

@@ -12,6 +12,7 @@ import (
 // attempt, and the time and traffic of all attempts.
 func (c *Client) retry(call *Call, got *Answer) {
 	for n := range call.Request.target.Retries {
+		// isGivenUp reports that the request's context has ended.
 		if !got.mayRetry() || got.isGivenUp() || !c.sleep(c.firstRetry<<n) {
 			return
 		}

@@ -18,13 +18,11 @@ func TestRequestsAreRetriedUpToTheConfiguredLimit(t *testing.T) {
 		outcome stats.Outcome
 		resent  uint32 // the wanted number of retries
 	}{
-		"at once":   {[]int{200}, 2, 200, stats.OK, 0},
-		"after two": {[]int{503, 0, 200}, 2, 200, stats.OK, 2},
-		"never":     {[]int{502, 429, 504, 200}, 2, 504, stats.Failed, 2},
-		// A client error is not retried.
-		"its own fault": {[]int{404, 200}, 2, 404, stats.Failed, 0},
-		// Without Target.Retries, nothing is retried.
-		"nobody asked for that": {[]int{503, 200}, 0, 503, stats.Failed, 0},
+		"success at once":           {[]int{200}, 2, 200, stats.OK, 0},
+		"success after two retries": {[]int{503, 0, 200}, 2, 200, stats.OK, 2},
+		"all retries fail":          {[]int{502, 429, 504, 200}, 2, 504, stats.Failed, 2},
+		"a client error":            {[]int{404, 200}, 2, 404, stats.Failed, 0},
+		"retries are off":           {[]int{503, 200}, 0, 503, stats.Failed, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var sent atomic.Int64

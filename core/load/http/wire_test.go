@@ -51,8 +51,8 @@ func listen(t *testing.T) (url string, requests <-chan string) {
 	return "http://" + l.Addr().String(), bytes
 }
 
-// In these tests, a book records the samples of a run. Its method outcomes counts the requests that were ok, failed,
-// unknown, not sent and interrupted, in this order. assignment takes a URL, a rate per second and a duration.
+// In these tests, a callRecorder records the samples of a run. Its method outcomes counts the requests that were ok,
+// failed, unknown, not sent and interrupted, in this order. assignment takes a URL, a rate per second and a duration.
 func TestRequestHasNoExtraHeaders(t *testing.T) {
 	for _, c := range []struct {
 		name   string

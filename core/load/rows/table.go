@@ -128,7 +128,7 @@ func (t *Table) Fits() bool {
 	return len(t.Packed) <= MaxPacked && t.Count <= MaxRows && t.Count*uint64(len(t.Columns)) <= MaxValues
 }
 
-// Has reports whether a placeholder can name a column of the table.
+// Has reports whether the table has a column for the name in a placeholder of a request, such as ${name}.
 func (t *Table) Has(name string) bool { return find(t.Columns, name) >= 0 }
 
 // IsJSON reports whether a placeholder names one of the columns in t.JSON.

@@ -6,8 +6,8 @@
 // step that fails. Its time is the duration of the whole iteration, pauses included. Its requests are counted
 // separately, in total and by the names of the steps, with their own causes and response times (load.RequestRecorder).
 //
-// A user of a closed plan makes all pauses of an iteration, including the pauses of the steps that a failure has
-// skipped.
+// In a closed plan, whose users wait for their responses, a user makes all pauses of an iteration, including the pauses
+// of the steps that a failure has skipped.
 //
 // A step that lacks a value which a later step needs has failed, whatever its status.
 //

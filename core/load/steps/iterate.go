@@ -202,7 +202,8 @@ func (it *iteration) record(step string, sample load.Sample) {
 	it.add(&sample)
 }
 
-// report counts a request on its own, if the arrivals are iterations. If the first request was not sent, no part of the
+// report counts a request on its own, if each arrival is an iteration of several steps and not a single request.
+// hasSent says that the iteration has tried an earlier request. If the first request was not sent, no part of the
 // iteration was sent: the arrival counts as not sent.
 func (it *iteration) report(step string, sample load.Sample, hasSent bool) {
 	to := it.run.requests

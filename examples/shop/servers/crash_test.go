@@ -23,7 +23,7 @@ func TestAcknowledgedWritesSurviveCrashes(t *testing.T) {
 	defer cache.Close()
 	var rows, members []string
 	for round := range 2 {
-		c.Disturb(cluster.Crashes, cluster.Cuts)
+		c.Disturb(cluster.Crashes, cluster.Cuts) // Until Calm, nodes may crash and connections may break.
 		conn, err := pgx.Connect(ctx, db.URL())
 		for n := range 5 {
 			name := fmt.Sprint(round, "-", n)

@@ -65,8 +65,8 @@ const (
 	ReadFile   Action = "read file"  // reads the file Disk.Name of a node
 	WriteFile  Action = "write file" // writes Disk.Data to the file Disk.Name of a node
 
-	// DisturbWorkload is Disturb for a ready-made workload of package sim/cluster. Partitions, slow links and pauses
-	// then also hit single replies.
+	// DisturbWorkload is Disturb for a ready-made workload of package sim/cluster. In addition, the faults that cut
+	// connections, slow links or pause nodes may then lose one reply, delay it, or pause the node that reads it.
 	DisturbWorkload Action = "disturb workload"
 	// DisturbStart lets the run decide whether DisturbWorkload takes effect now, before the first request of the
 	// workload. Reply.Absent is set if the run has decided against that.
@@ -123,8 +123,9 @@ type Request struct {
 	Shared   *Shared       `json:"shared,omitempty"` // a result that all runs of the test share
 	Number   int           `json:"number,omitempty"` // see LimitFaults
 
-	Catalog   *Catalog  `json:"catalog,omitempty"`  // see SetCatalog
-	Judgement Judgement `json:"judgement,omitzero"` // see JudgeOrder
+	// The tables and other definitions of a database, for the action SetCatalog.
+	Catalog   *Catalog  `json:"catalog,omitempty"`
+	Judgement Judgement `json:"judgement,omitzero"` // the verdict on one order of statements, for the action JudgeOrder
 
 	// MayLosePower lets the run cut the power of the node, at the latest when the program ends.
 	MayLosePower bool `json:"doomed,omitempty"`
@@ -170,11 +171,12 @@ type Reply struct {
 	Strict bool   `json:"strict,omitempty"` // the added node has a strict disk
 	Absent bool   `json:"absent,omitempty"` // no such file, no new state for CrashAgain, or as the Action says
 
-	Delayed time.Duration `json:"delayed,omitempty"` // see DrawLength, EndSlowReplies and EndOrder
-	Streams [][]byte      `json:"streams,omitempty"` // see Calls
-	Order   Order         `json:"order,omitzero"`    // see EndOrder
+	Delayed time.Duration `json:"delayed,omitempty"` // a length of time, for DrawLength, EndSlowReplies and EndOrder
+	Streams [][]byte      `json:"streams,omitempty"` // for Calls, the bytes that a mock service got on each connection
+	Order   Order         `json:"order,omitzero"`    // for EndOrder, the interleaving of statements that has ended
 
-	// Database replaces the constant Database for a server that the command has prepared.
+	// Database is the name of the database to connect to, if windtunnel has set up the server from the user's own
+	// settings. If it is empty, the name is "app" (the constant Database).
 	Database string `json:"database,omitempty"`
 }
 
@@ -186,12 +188,13 @@ const TestVariable = "WINDTUNNEL_CLUSTER"
 // when the failure was recorded.
 const SecondModelVariable = "WINDTUNNEL_SECOND_MODEL"
 
-// SingleCheckVariable is set in the environment of a test that replays a failure without the feature "recovery-checks".
-// Its workloads must then check the servers only once, after the last power cut.
+// SingleCheckVariable is set in the environment of a test that replays a failure which was recorded before workloads
+// had recovery checks. Its workloads must then check the servers only once, after the last power cut.
 const SingleCheckVariable = "WINDTUNNEL_SINGLE_CHECK"
 
-// LateEndVariable is set in the environment of a test that replays a failure without the feature "early-end". The
-// clients of its workloads must then pause at random, run for the whole time, and continue after a wrong response.
+// LateEndVariable is set in the environment of a test that replays a failure which was recorded before workloads could
+// end early. The clients of its workloads must then pause at random, run for the whole time, and continue after a wrong
+// response.
 const LateEndVariable = "WINDTUNNEL_LATE_END"
 
 const functionVariable = "WINDTUNNEL_FUNCTION"

@@ -33,8 +33,9 @@ type Guest struct {
 	Migrations []Migration `json:"migrations,omitempty"`
 	Primary    string      `json:"primary,omitempty"` // the node that it replicates, or that a Sentinel monitors
 	Config     string      `json:"config,omitempty"`  // the configuration file of Redis
-	// Function identifies a function of the test that runs after the migrations. If Reply.Absent is set, the run exists
-	// only to prepare the database: the test calls the function, and asks for a Snapshot.
+	// Function identifies a function of the test that runs after the migrations. If the host has no snapshot of the
+	// resulting database yet, it sets Reply.Absent. The run then exists only to prepare the database: the test calls
+	// the function, and asks for a Snapshot.
 	Function string `json:"function,omitempty"`
 }
 

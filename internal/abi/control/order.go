@@ -19,7 +19,8 @@ const (
 	BeginSerial Action = "begin serial"
 	EndSerial   Action = "end serial"
 
-	// Skipped asks for Order.Skipped, in any run.
+	// Skipped asks for the tables in which SKIP LOCKED may have skipped a row; the reply has them in Order.Skipped. It
+	// may also be sent in a run whose statements the host does not order.
 	Skipped Action = "skipped"
 )
 

@@ -11,7 +11,8 @@ const (
 	// once more, without delays and faults, to compute it: see AssignedShared. Reply.Output has the result, and
 	// Reply.Absent means that the additional run has written no result.
 	GetShared Action = "get shared"
-	// BeginSlowReplies lets the run delay a few replies of databases, so that other requests overtake their clients.
+	// BeginSlowReplies lets the run delay a few replies of databases, so that other requests can overtake the request
+	// that waits for such a reply.
 	BeginSlowReplies Action = "begin slow replies"
 	// EndSlowReplies ends these delays. Reply.Delayed is the sum of the long delays that the run has injected.
 	// Order.Conflict says that a database has reported a deadlock, a serialization failure or a violated constraint.

@@ -20,7 +20,8 @@ var (
 // Capacity is the buffer size of channel arguments. Nobody receives from them, and no program sends enough to fill one.
 const Capacity = 1024
 
-// The choices for a context argument that ends. Any other choice gives a context that never ends.
+// These choices give a context argument that has ended already, or that ends later. Any other choice gives a context
+// that never ends.
 const (
 	EndedContext  = 1
 	EndingContext = 2 // ends after ContextTime

@@ -28,8 +28,8 @@ const (
 	FailureBytes = 128
 )
 
-// DiskFailures has the latest paths that the programs could not open or create, in two rings. An entry has the error
-// number in its first byte, and then the beginning of the path, which ends with a zero.
+// DiskFailures has the latest paths that the programs could not open or create, in two ring buffers. An entry has the
+// error number in its first byte, and then the beginning of the path, which ends with a zero.
 type DiskFailures struct {
 	FailedReads   uint64 // how many entries were ever written to ReadFailures
 	FailedWrites  uint64 // how many entries were ever written to WriteFailures

@@ -13,7 +13,8 @@ type Local struct {
 	Servers [MaxLocalServers]LocalServer
 	// 1: the test may start no process, because a process would reach a real server on one of the ports.
 	NoChildren uint64
-	// Docker is 1 if one of the servers is Docker. The host then adds and removes servers between two time windows.
+	// Docker is 1 if one of the servers is Docker. The host then adds and removes servers during the run, between two
+	// windows (the intervals of virtual time for which it lets the nodes run).
 	Docker uint64
 
 	// Began and Ended are written by the test: when the top-level test began, and when it ended with its cleanups.

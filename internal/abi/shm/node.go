@@ -19,7 +19,7 @@ type Node struct {
 	Address  uint64 // IPv4
 	Now      uint64 // ns since 1970: the node's clock is at least this when the node continues
 	Until    uint64 // the end of the window of virtual time in which the node may run
-	Next     uint64 // from the node: the time of its next event if no frame arrives; the largest number: never
+	Next     uint64 // from the node: the time of its next event if no frame arrives; MaxUint64 for none
 	Skew     int64  // ns by which its wall clock is wrong
 	Stuck    uint64 // 1: nothing will ever happen in the cluster
 	Received uint64 // bytes of frames that arrive before Until
@@ -33,7 +33,7 @@ type Node struct {
 
 	Realistic bool   // whether the host retransmits a FrameDial until the node sends a FrameReset
 	Names     Names  // the name service as the node sees it
-	Places    Places // where in its code the node's goroutines pass, and where one is held
+	Places    Places // the places in the code that the node's goroutines pass, and where to hold one
 	Polling   Point  // from the node: the stack of a goroutine that has long kept the node busy; empty if there is none
 }
 

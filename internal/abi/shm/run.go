@@ -29,7 +29,7 @@ const RunVariable = "WINDTUNNEL_RUN"
 // Environment variables for a process that is built with the portable overlay, but is not a simulated run.
 const (
 	GuardVariable = "WINDTUNNEL_GUARD" // With any value, the process may connect only to its own sockets.
-	ZonesVariable = "WINDTUNNEL_ZONES" // The overlay allows changes of files only as these Zones say.
+	ZonesVariable = "WINDTUNNEL_ZONES" // Files may change only in these Zones (folders with their rules).
 	AbortVariable = "WINDTUNNEL_ABORT" // On Windows, ns after which the process ends, as by SIGABRT.
 )
 
@@ -63,7 +63,7 @@ type Run struct {
 	Records         Records
 	Operations      Operations
 	Server          Server
-	Zones           [MaxZones]byte // see View
+	Zones           [MaxZones]byte // the folders of the run, each with its rule for changes; see View
 }
 
 // Schedule is what the host writes before the process starts.
@@ -98,25 +98,26 @@ type Schedule struct {
 // goroutine that waits for the child.
 const RefusedReturns = 16
 
-// The flags of a Schedule.
+// The flags of a Schedule. The fields of the same names in overlay.Run have the details. The three Model flags each
+// restore an earlier version of the simulation, so that stored failure files still replay.
 const (
 	FlagDescribe         = 1 << iota // describe each delay in words, and record events
 	FlagOutside                      // allow connections to other machines
-	FlagFirstModel                   // see overlay.Run.FirstModel
-	FlagSecondModel                  // see overlay.Run.SecondModel
+	FlagFirstModel                   // run parallel subtests one by one, and omit a node's standard folders
+	FlagSecondModel                  // begin at a fixed time of day, and split no TCP write
 	FlagOperations                   // log operations
-	FlagThirdModel                   // see overlay.Run.ThirdModel
-	FlagMonotonic                    // see overlay.Run.Monotonic
-	FlagRealSockets                  // see overlay.Run.RealSockets
-	FlagEndsAfterFailure             // see overlay.Run.EndsAfterFailure
-	FlagClockPoints                  // see overlay.Run.ClockPoints
-	FlagCollects                     // see overlay.Run.Collects
-	FlagPreemptsStart                // see runserver.Options.Preempts
-	FlagFilesOfC                     // see overlay.Run.FilesOfC
-	FlagBlockingGC                   // see overlay.Run.BlockingGC
-	FlagAwaitsTimers                 // see overlay.Run.AwaitsTimers
-	FlagFilePoints                   // see overlay.Run.FilePoints
-	FlagBlockingSleeps               // see overlay.Run.BlockingSleeps
+	FlagThirdModel                   // let map order depend on the CPU, and add no point to TryLock and the like
+	FlagMonotonic                    // give time.Now a monotonic reading
+	FlagRealSockets                  // leave loopback and Unix sockets to the kernel
+	FlagEndsAfterFailure             // end a test that continues for long after a failed check
+	FlagClockPoints                  // add a point before readings of the clock
+	FlagCollects                     // collect garbage during delays
+	FlagPreemptsStart                // let goroutines take turns at points before the first test
+	FlagFilesOfC                     // let the C code of a node use its simulated disk
+	FlagBlockingGC                   // let other goroutines run during runtime.GC
+	FlagAwaitsTimers                 // give goroutines that a test leaves behind longer to end
+	FlagFilePoints                   // add a point to each file operation
+	FlagBlockingSleeps               // let virtual time pass during system calls that sleep
 	FlagGuardsFiles                  // the overlay enforces the Zones, because the kernel does not
 )
 

@@ -11,7 +11,7 @@ type Target struct {
 	Every uint64 // one in Every such points has a delay; 0: the target is not used
 	Most  uint64 // the target injects at most this many delays
 	Kind  uint64 // the kind of the delays, as in Delay.Kind
-	Ranks uint64 // if 1, Kind is instead the scheduling rank of goroutines that start at the matching points
+	Ranks uint64 // if 1, Kind is instead the scheduling priority of goroutines that start at the matching points
 }
 
 // A Span is a range of lines. The zero value matches every stack.

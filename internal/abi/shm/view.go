@@ -14,7 +14,7 @@ const (
 	MaxPath  = 8 << 10
 )
 
-// A Zone classifies a path by whose it is, and so by whether a run may change it.
+// A Zone classifies a path by its owner, which decides whether a run may change the path.
 type Zone byte
 
 // The zones of paths. A path that no zone contains has ZoneClosed.

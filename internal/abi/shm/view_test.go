@@ -29,7 +29,7 @@ func TestResolvePathAgreesWithPackagePath(t *testing.T) {
 
 // A zone says what a run may do with the paths in a folder. ZoneCopy is the run's private copy of the repository, and
 // ZoneAround has the paths beside that copy. ZoneClosed must not be changed, and ZoneShared has the temporary files and
-// caches of all programs. ZoneStart is no real zone: it names the first working directory.
+// caches of all programs. ZoneStart is not a real zone: it names the first working directory.
 func TestTheInnermostZoneApplies(t *testing.T) {
 	entry := func(zone Zone, folder string) Zones { return Zones(string(rune(zone)) + folder + string(ZoneEnd)) }
 	zones := entry(ZoneStart, "/t/c/m/p") + entry(ZoneCopy, "/t/c/m") + entry(ZoneAround, "/t/c") +

@@ -13,7 +13,8 @@ import (
 )
 
 // Session has exclusive use of Go's race detector. The detector's reports are not printed and fail no test, unless
-// Forward is called. The whole process runs on one core meanwhile; see emptyPools.
+// Forward is called. The whole process runs on one core meanwhile, so that every sync.Pool can be emptied safely
+// between tasks: a reused value would add a happens-before edge that hides races.
 type Session struct {
 	running *thread  // the goroutine between Enter and Leave, or nil
 	log     *os.File // receives the reports

@@ -78,7 +78,8 @@ const callStackSize = 64 << 10
 
 var callStack [callStackSize]byte //nolint:unused // assembly uses it
 
-// call calls a function of the detector, on callStack. The caller holds the mutex named turn.
+// call calls a function of the detector, on callStack. The caller holds the mutex turn, which allows one Session at a
+// time.
 func call(function, a, b, c, d uintptr)
 
 // goroutine returns the caller's runtime.g.
@@ -91,8 +92,8 @@ var threadWord int
 //go:nocheckptr
 func currentThread() *thread { return *(**thread)(unsafe.Pointer(&goroutine()[threadWord])) }
 
-// layout is the result of checkLayout. A sync.OnceValue would link the detector's symbols into programs that begin no
-// session.
+// layout is the result of checkLayout. A sync.OnceValue would link the detector's symbols into programs that never
+// begin a Session.
 var layout struct {
 	once sync.Once
 	err  error
@@ -142,8 +143,8 @@ func load(address uintptr) int32
 type options struct {
 	reportFile                       int32
 	suppressEqualStacks, haltOnError bool
-	// isUncounted has onPrint set hasReported, and subtract each report from the count. The detector holds the lock of
-	// the count meanwhile, so a parallel test never sees it rise.
+	// isUncounted makes the callback onPrint set hasReported, and subtract each report from the detector's count of
+	// races. The detector holds the lock of the count meanwhile, so a parallel test never sees it rise.
 	isUncounted bool
 }
 

@@ -1,8 +1,8 @@
 // Package outfile writes the output files of a command: results, reports, pictures.
 //
-//	Check  before the work: reports whether a path can be written
-//	Write  after the work: writes the whole content, or leaves the old file unchanged
-//	Fill   the same with content that is made during the work
+//	Check      before the work: reports whether a path can be written
+//	Write      after the work: writes the whole content, or leaves the old file unchanged
+//	WriteWith  like Write, with content that a function produces
 //
 // Write uses a temporary file in the same directory and a rename, so that a full disk or a crash never leaves an
 // incomplete file, and a reader finds either the old or the new content. The permissions of an existing file are

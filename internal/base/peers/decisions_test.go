@@ -97,7 +97,7 @@ func TestAHostNameDoesNotProveThatAProcessHasEnded(t *testing.T) {
 		return Place{Stack: stack, Address: address, Host: "debian", Node: "m", Endpoint: endpoint}.ID()
 	}
 	require.True(t, ProvesEnd(id("a", ":1", 2), id("a", ":1", 1)), "a restart")
-	require.False(t, ProvesEnd(id("b", ":1", 2), id("a", ":1", 1)), "a clone")
+	require.False(t, ProvesEnd(id("b", ":1", 2), id("a", ":1", 1)), "a cloned machine with the same host name")
 	require.False(t, ProvesEnd(id("a", ":2", 2), id("a", ":1", 1)), "another port")
 	require.False(t, ProvesEnd(id("", ":1", 2), id("", ":1", 1)), "an unknown network stack")
 	require.False(t, ProvesEnd("debian :1", "debian :1"), "IDs in the format of earlier releases")

@@ -2,8 +2,8 @@ package peers
 
 import "github.com/windtunnel/windtunnel/core"
 
-// Placer is a core.Endpoint whose address may also exist on other machines. Only its Place, which also identifies the
-// kernel and the network namespace, tells where it listens.
+// Placer is a core.Endpoint whose address may also exist on other machines. Only its place (see the type Place), which
+// identifies the kernel and the network namespace as well as the address, tells where it listens.
 type Placer interface {
 	// Place returns the ID of the endpoint's Place.
 	Place() string

@@ -18,7 +18,7 @@ type Connection interface {
 
 // Table holds the peers of one endpoint. It is not safe for concurrent use.
 type Table[C Connection] struct {
-	limit        int // the number of peers from which on unused peers are removed
+	limit        int // with this many peers or more, adding a peer first removes the unused peers
 	peers        map[uint64]*Peer[C]
 	byName       map[core.Address][]*Peer[C] // connected peers, the newest last
 	destinations map[core.Address]*Peer[C]   // connected peers by address, and the newest of each name

@@ -31,7 +31,7 @@ const (
 type kind struct {
 	folder  string
 	names   string // a regular expression; Trim leaves all other names alone
-	inPlace bool   // a search uses the entry where it is, and holds it
+	inPlace bool   // a search uses the entry inside the cache, and holds it meanwhile; see lease
 }
 
 // kinds lists what Trim may remove. It omits "setup", whose databases are the user's, and "running", whose files last

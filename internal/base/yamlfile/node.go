@@ -75,6 +75,7 @@ func (n Node) Text() (text string, ok bool) {
 	if n.file.isJSON && n.Empty() {
 		return "", true
 	}
+	// lineBreakRestorer restores the Unicode line separators that were hidden from the YAML parser.
 	return lineBreakRestorer.Replace(n.yaml.Value), n.yaml.Kind == yaml.ScalarNode
 }
 

@@ -80,9 +80,9 @@ func (u *User) StepsToRenew(i, status int) (steps []int) {
 	return steps
 }
 
-// Settle gives an early try of a repeated step its outcome, once the outcome of the last try is known. The try is OK if
-// the step has succeeded in the end. Otherwise it remains a failure: the tries of a target that never succeeds must not
-// lower the error rate.
+// Settle sets the outcome of an earlier try of a repeated step, once the outcome of the last try is known. The earlier
+// try is OK if the step has succeeded in the end. Otherwise it remains a failure: the tries of a target that never
+// succeeds must not lower the error rate.
 func Settle(early *load.Sample, last stats.Outcome) {
 	switch last {
 	case stats.OK:
@@ -98,7 +98,7 @@ func MarkOK(s *load.Sample) { s.Outcome, s.Cause, s.Err, s.Exchange = stats.OK, 
 
 // AddTraffic adds what a request has transferred to the sample of the step or iteration that it belongs to.
 func AddTraffic(to, of *load.Sample) {
-	to.Followed += of.Followed
+	to.Followed += of.Followed // redirects that were followed
 	to.Resent += of.Resent
 	to.BytesSent += of.BytesSent
 	to.BytesReceived += of.BytesReceived

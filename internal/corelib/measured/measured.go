@@ -44,8 +44,9 @@ type Totals struct {
 	Parts          []Part
 	Waiting        []Waiting // one for each stream that has slow requests in flight
 	Rules          []Applied // one for each workflow that has started; only in a result
-	// Inexact means that Parts may lack requests after the warm-up. That happens if an undivided entry spans the end of
-	// the warm-up, or was left out before the job's first window was known.
+	// Inexact means that Parts may lack requests that came after the warm-up. An undivided entry is left out if any of
+	// its windows is in the warm-up. That loses such requests if the entry spans the end of the warm-up, or if the
+	// warm-up later turns out to have begun, and so ended, earlier.
 	Inexact bool
 
 	Entries uint64 // number of entries so far, including the warm-up's

@@ -19,7 +19,8 @@ func entry(datacenter string, k int64, span uint32) *stats.Entry {
 }
 
 // The warm-up covers three windows, beginning with the earliest window of any datacenter. An entry is "merged" if it
-// spans several windows.
+// spans several windows. In the cases with "an earlier start", datacenter b reports a window before the first window of
+// a, which moves the warm-up. That report is "too late" if the window that leaves the warm-up was already dropped.
 func TestTheWarmUpCountsFromTheFirstWindow(t *testing.T) {
 	type list = []*stats.Entry
 	for name, c := range map[string]struct {
@@ -29,7 +30,7 @@ func TestTheWarmUpCountsFromTheFirstWindow(t *testing.T) {
 	}{
 		"in order":                   {list{entry("a", 10, 0), entry("a", 12, 0), entry("a", 13, 0)}, 1, false},
 		"very late":                  {list{entry("a", 10, 0), entry("a", 900, 0), entry("b", 13, 0)}, 2, false},
-		"merged after it":            {list{entry("a", 10, 0), entry("a", 20, 7)}, 1, false},
+		"merged after the warm-up":   {list{entry("a", 10, 0), entry("a", 20, 7)}, 1, false},
 		"merged across its end":      {list{entry("a", 10, 0), entry("a", 20, 8)}, 0, true},
 		"an earlier start, in time":  {list{entry("a", 10, 0), entry("b", 9, 0), entry("a", 12, 0)}, 1, false},
 		"an earlier start, too late": {list{entry("a", 10, 0), entry("a", 12, 0), entry("b", 9, 0)}, 0, true},

@@ -132,7 +132,7 @@ func (m *Member) Start() error {
 	}
 	defer func() { _ = log.Close() }()
 	process.Stderr = log
-	// A test may be killed before it can stop its cluster.
+	// Guard has the member killed when this process ends, because a test may be killed before it can stop its cluster.
 	if err := group.Guard(process); err != nil {
 		return fmt.Errorf("etcd cluster: %w", err)
 	}

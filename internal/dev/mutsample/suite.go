@@ -41,8 +41,9 @@ type process struct {
 	failed bool
 }
 
-// run runs the binary in the folder of its package, on one core. limit is CPU time, so that a busy machine cannot cause
-// a timeout that would count as a caught mutant. Ten times as much real time ends a process that is blocked.
+// run runs the binary in the folder of its package, on one core. variable is an additional environment variable, as
+// NAME=value. limit is CPU time, so that a busy machine cannot cause a timeout that would count as a caught mutant. Ten
+// times as much real time ends a process that is blocked.
 func (s *suite) run(ctx context.Context, limit time.Duration, variable string, args ...string) (process, error) {
 	limited, cancel := context.WithTimeout(ctx, 10*limit)
 	defer cancel()

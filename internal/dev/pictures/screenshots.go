@@ -26,7 +26,7 @@ import (
 // maxBytes is the size limit of a picture. It is low because every download of the module includes the pictures.
 const maxBytes = 150_000
 
-// racePicture runs the demo, and shows its HTML report without the side panel.
+// racePicture runs the demo with its default bug, "F4", and shows its HTML report without the side panel.
 func racePicture(ctx context.Context) ([]byte, error) {
 	clone, err := demo.Open(".")
 	if err != nil {

@@ -29,7 +29,7 @@ func TestTemplatesPinTheLatestReleaseOnce(t *testing.T) {
 	require.NotZero(t, pinned)
 }
 
-// latestRelease returns the first commit that is a heading of the changelog.
+// latestRelease returns the first heading of the changelog that is a commit hash. Releases are named by their commits.
 func latestRelease(t *testing.T) string {
 	changelog, err := os.ReadFile("CHANGELOG.md")
 	require.NoError(t, err)

@@ -36,7 +36,7 @@ func (b Browser) Start(ctx context.Context) (_ *Window, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	command := b.command(ctx, profile, "--remote-debugging-pipe", "about:blank")
 	command.ExtraFiles = []*os.File{theirCommands, theirResponses}
-	command.Cancel, command.WaitDelay = commands.Close, 10*time.Second // It ends with its pipe, and so do its children.
+	command.Cancel, command.WaitDelay = commands.Close, 10*time.Second // The browser and its children exit on EOF.
 	if err = errors.Join(err1, err2); err == nil {
 		err = command.Start()
 	}

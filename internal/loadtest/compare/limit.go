@@ -97,7 +97,7 @@ func (v *Verdict) add(l Limit, lines []*Line) {
 		if len(lines) > 1 {
 			text += " in " + results.OneLine(line.title())
 		}
-		// A rate is an exact count.
+		// A rate comes from an exact count, so its change need not be statistically significant.
 		if l.isExceededBy(line.Change) || line.Figure == "rate" && l.isBeyond(line.Change) {
 			v.Exceeded = append(v.Exceeded, text)
 		} else if doubt := l.doubt(line); doubt != "" {

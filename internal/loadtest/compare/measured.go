@@ -19,6 +19,7 @@ func alike(a, b *results.Document) (_, _ *results.Document) {
 }
 
 // afterWarmUp drops the first points of a series, which may have warm-up requests, if measured totals are compared.
+// SettledMS is the time from which the series has no such request, and StepMS the time between two points.
 func afterWarmUp(d *results.Document, points []series.Point) []series.Point {
 	if d.Measured == nil || d.Series.StepMS <= 0 {
 		return points

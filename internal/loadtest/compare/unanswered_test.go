@@ -47,15 +47,15 @@ func TestRequestsWithoutAResponseMayExceedALimit(t *testing.T) {
 		after     *results.Document
 		undecided bool
 	}{
-		"all are answered":            {"avg > +10%", withUnanswered(0, 0, nil), false},
-		"many are refused":            {"p95 > +10%", withUnanswered(100, 0, nil), true},
-		"one is refused":              {"p95 > +10%", withUnanswered(1, 0, narrow), false},
-		"an earlier file lacks range": {"p95 > +10%", withUnanswered(1, 0, nil), true},
-		"its next quantile is near":   {"p50 > +10%", withUnanswered(1, 0, nil), false},
-		"a few time out":              {"p95 > +10%", withUnanswered(0, 10, nil), false},
-		"many time out":               {"p95 > +10%", withUnanswered(0, 60, nil), true},
-		"a mean has no bound":         {"avg > +10%", withUnanswered(0, 1, nil), true},
-		"errors are known":            {"error_rate > +50%", withUnanswered(100, 0, nil), false},
+		"all are answered":                    {"avg > +10%", withUnanswered(0, 0, nil), false},
+		"many are refused":                    {"p95 > +10%", withUnanswered(100, 0, nil), true},
+		"one is refused":                      {"p95 > +10%", withUnanswered(1, 0, narrow), false},
+		"the file has no ranges":              {"p95 > +10%", withUnanswered(1, 0, nil), true},
+		"p90 bounds p50 closely":              {"p50 > +10%", withUnanswered(1, 0, nil), false},
+		"a few time out":                      {"p95 > +10%", withUnanswered(0, 10, nil), false},
+		"many time out":                       {"p95 > +10%", withUnanswered(0, 60, nil), true},
+		"a timeout leaves the mean unbounded": {"avg > +10%", withUnanswered(0, 1, nil), true},
+		"the error rate is exact":             {"error_rate > +50%", withUnanswered(100, 0, nil), false},
 	} {
 		require.Equal(t, [2]bool{false, c.undecided}, judge(t, c.limit, withUnanswered(0, 0, nil), c.after), name)
 	}

@@ -82,6 +82,7 @@ func offersOf(e *entry, resource string) (all []offer) {
 			all = append(all, offerAt("header: "+quote(h.Name), h.Name, "", h.Value))
 		}
 	}
+	// A markup finds values in a page or, as here, in the URL of a redirect.
 	return slices.Concat(all, bodyOffers(e, resource), markup{e.location(), "header: Location, "}.links())
 }
 

@@ -66,7 +66,7 @@ func TestIDsAndTokensBecomePlaceholdersOnlyWhereTheyNameTheSameThing(t *testing.
 				`{"order_ids": ["${order_id}"], "order": {"id": ${order_id}}, "id": 1}`,
 			},
 		},
-		"another entity is named, not guessed": {
+		"an equal ID of another entity gets only a note": {
 			[]string{order, "GET /products/1"},
 			[]string{"url: /products/1\n", "products 1 stays as recorded. If it is the value of step post-orders"},
 		},

@@ -73,6 +73,7 @@ func TestABodyBeyondTheLimitsDoesNotAffectOtherOperations(t *testing.T) {
 	text := convert()
 	require.Contains(t, text, "no value was found within the limits")
 	require.Contains(t, text, `{"item":"tea"}`)
+	// totalSteps measures the work of generating example values: a step is about one keyword or value of a schema.
 	require.Less(t, a.totalSteps, maxTotalSteps/jobspec.MaxWorkflows, "a job has room for that many such bodies")
 
 	a.totalSteps = maxTotalSteps + 1

@@ -15,7 +15,7 @@ func (a *api) authorize(m *message, operation *node) {
 		if !a.isSwagger {
 			schemes = a.root.field("components").field("securitySchemes")
 		}
-		name := needed.markRead().key // take marks the list of scopes as handled: the user's token determines them
+		name := needed.markRead().key // marks the list of scopes as handled: the user's token determines them
 		scheme := a.files.resolve(schemes.field(name))
 		if problem := a.addCredentials(m, name, scheme); problem != "" {
 			scheme.markRead()

@@ -8,7 +8,7 @@ import (
 
 // authorize adds the credentials of a request. As in Postman, they replace a header or parameter of the same name.
 // p.scope has the variables of the collection: expand inserts their values, and fill also converts the text to the
-// syntax of a job file.
+// syntax of a job file. inSecret says that the text is a password or a token, which results must not show.
 func (p *postman) authorize(r *request, auth *node) {
 	kind := auth.field("type").text()
 	settings := auth.field(kind)

@@ -37,7 +37,7 @@ func (p *postman) setAddress(r *request, from *node) error {
 	if !hasScheme && strings.HasPrefix(host, "{{") {
 		r.origin = host // the variable has the scheme, too
 	}
-	if !p.hasTarget {
+	if !p.hasTarget { // hasTarget: the user has given a target that replaces the origin
 		r.origin = p.scope.placeholders(r.origin, inOrigin, escapeLiteral)
 	}
 	path, query, hasQuery := strings.Cut(rest, "?")

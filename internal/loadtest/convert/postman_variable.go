@@ -145,8 +145,8 @@ func (s *scope) placeholder(name string, at place) string {
 		s.unknown = append(s.unknown, "{{"+name+"}}")
 		return ""
 	case defined != nil && defined.peekText("value") == "" && at != inOrigin && at != inSecret:
-		// As in Postman, the environment may override it. The method reserve only names the environment variable. The
-		// method of, below, also lists it as one that the user must set.
+		// As in Postman, the environment may override an empty variable. s.required.reserve only names the environment
+		// variable, whereas s.required.of also lists it as a variable that the user must set.
 		env := s.required.reserve(name, name)
 		s.empty = append(s.empty, env)
 		return "${env." + env + ":-" + raw + "}"

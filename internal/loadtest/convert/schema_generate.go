@@ -14,7 +14,7 @@ const (
 	maxValueDepth    = 16
 	maxValueBytes    = 64 << 10
 	maxOptionalDepth = 4       // optional properties are left out below this level of nesting
-	maxOptionalBytes = 2 << 10 // higher levels lose them, too, until the value is no larger than this
+	maxOptionalBytes = 2 << 10 // they are also left out at shallower levels, until the value fits in this size
 
 	maxValueSteps = 50_000    // the work of one attempt; a step is about one keyword or value
 	maxTotalSteps = 5_000_000 // the work for all values of a description

@@ -82,7 +82,7 @@ func (j *job) replaceInRequest(r *request) {
 		r.set("basic", quote(login))
 	}
 	j.replaceInHeaders(r.headers)
-	for i, s := range r.settings {
+	for i, s := range r.settings { // the request's further keys in the job file, with their values
 		switch s.key {
 		case "basic":
 			s.value = editQuoted(s.value, func(text string) string { return j.replace(text, redact.FindInLogin(text)) })
@@ -114,7 +114,7 @@ var encodedSecret = regexp.MustCompile(`(\$\{secrets\.\w+)\}`)
 
 func (j *job) replaceInBody(r *request, body string) string {
 	replaced := j.replace(body, redact.Find(body))
-	if replaced != body && r.hasFalseFormType(body) {
+	if replaced != body && r.hasFalseFormType(body) { // the body is declared as a form, but is not one
 		return encodedSecret.ReplaceAllString(replaced, "$1|raw}")
 	}
 	return replaced

@@ -16,7 +16,7 @@ type value struct {
 	text     string // a scalar's text; with a placeholder, the smallest or shortest text that it generates
 	children []*value
 
-	placeholder string // if set, the job generates the value for each request
+	placeholder string // an expression such as ${uuid()}; if set, the job generates the value for each request
 	largest     string // the placeholder's largest or longest result
 	isFile      bool   // stands for the content of a file
 
@@ -41,7 +41,8 @@ func (v *value) walk(visit func(*value)) {
 	}
 }
 
-// equal reports whether two values are the same in JSON. The result may be fitUnknown if either has a placeholder.
+// equal reports whether two values are the same in JSON. A fit is a three-valued answer: fitNever, fitUnknown or
+// fitAlways, in ascending order. The result may be fitUnknown if either value has a placeholder.
 func equal(a, b *value) fit {
 	switch {
 	case a.kind != b.kind || len(a.children) != len(b.children):

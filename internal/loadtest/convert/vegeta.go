@@ -150,7 +150,8 @@ func vegetaHTTP(text string, add func(r request, address string, line int) error
 // protocolVersion matches the HTTP version that logs have after the URL in the first line of a request.
 var protocolVersion = regexp.MustCompile(`\s+HTTP/[0-9.]+$`)
 
-// cutSecrets divides a URL into the parameters with secrets, and all that precedes them.
+// cutSecrets divides a URL into the query parameters that use a secret or an environment variable, such as
+// ${secrets.key}, and the rest of the URL, after which these parameters can be appended.
 func cutSecrets(address string) (before, secrets string) {
 	path, query, _ := strings.Cut(address, "?")
 	var hidden []string

@@ -113,7 +113,7 @@ func (c *Criteria) Text() string {
 		kept.Require = append(kept.Require, text)
 	}
 	for name, limit := range limits(&c.Thresholds) {
-		if c.Thresholds.Stated[name] {
+		if c.Thresholds.Stated[name] { // the job file sets this limit
 			kept.Limits[name] = *limit
 		}
 	}

@@ -28,6 +28,7 @@ func TestJourneyTimeExcludesThePauseAfterTheLastRequest(t *testing.T) {
 func TestAStepNoticesThinkTimesBeyondItsWarmUp(t *testing.T) {
 	for think, want := range map[time.Duration]time.Duration{time.Second / 2: 0, 10 * time.Second: 11 * time.Second} {
 		step := finishedStep(t, "p99 < 1s", func(int) (all stats.Tally) {
+			// Sent counts a whole iteration, and Request one request in it. Service is the time that each took.
 			all.Sent(stats.Sample{Service: think + 2*time.Millisecond})
 			all.Request(stats.Sample{Service: time.Millisecond})
 			return all

@@ -90,7 +90,7 @@ func (t *Taken) Measure() (ratesearch.Step, results.RateStep) {
 	answered := uint64(0)
 	for i := range windows {
 		for k := range windows[i].Parts {
-			t := &windows[i].Parts[k].Tally // An iteration has no phases, and counts as answered when it ends.
+			t := &windows[i].Parts[k].Tally // An iteration has no request timings, and counts as answered when it ends.
 			answered += series.Responses(&stats.Requests{Counts: t.Counts, Measures: t.Measures})
 		}
 	}

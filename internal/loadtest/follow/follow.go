@@ -44,7 +44,7 @@ type Config struct {
 	// Open opens the session of the job, and calls begin before the session receives anything.
 	Open   func(begin func(*client.Session)) *client.Session
 	Owned  bool          // the job is the user's own, so an interrupt cancels it, and not just the wait
-	Settle time.Duration // how long to wait for what is missing in an incomplete result
+	Settle time.Duration // how long to wait for the missing parts of an incomplete result
 
 	Interrupt context.Context // ends at the user's first interrupt
 	StopNow   context.Context // ends at the second interrupt

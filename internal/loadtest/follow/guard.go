@@ -21,8 +21,8 @@ import (
 const (
 	checkInterval = time.Second
 	// maxUnguarded is how long a job with aborting thresholds may run without a gate that can write the ledger. Its
-	// thresholds then depend on interim totals, which the ledger does not have yet and which may lack the requests of
-	// some workers.
+	// thresholds then depend on interim totals: counts that the ledger does not have yet, and that may lack the
+	// requests of some workers.
 	maxUnguarded = 30 * time.Second
 )
 
@@ -109,9 +109,9 @@ func check(c *criteria.Criteria, course *series.Recorder, known *knowledge) *abo
 	return nil
 }
 
-// checkThresholds returns the threshold that aborts a job, or nil. Without totals it checks nothing, unless a status
-// has shown that the gate keeps no totals. Otherwise it does not use the windows of the time series in place of totals,
-// since they include late responses to warm-up requests.
+// checkThresholds returns the threshold that aborts a job, or nil. It checks the gate's totals, because the windows of
+// the time series include late responses to warm-up requests. It uses those windows instead only if a status has shown
+// that the gate keeps no totals. Until totals or a status have arrived, it checks nothing.
 func checkThresholds(c *criteria.Criteria, course *series.Recorder, known *knowledge) *abortReason {
 	totals := &measured.Totals{WarmUp: c.Thresholds.WarmUp, Window: c.Recording.Window}
 	if known.status != nil && known.status.Measured != nil {

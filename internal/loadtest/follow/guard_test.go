@@ -52,7 +52,7 @@ func TestInterimTotalsAbortAJobIfTheyAreNewer(t *testing.T) {
 	}{
 		{"errors", errorRate, part(12, 100, 20), true},
 		{"no errors", errorRate, part(12, 120, 0), false},
-		{"from before the status", errorRate, part(9, 90, 20), false},
+		{"the totals predate the status", errorRate, part(9, 90, 20), false},
 		{"a worker has not sent its totals yet", errorRate, part(12, 50, 10), false},
 		{"a worker stays silent", errorRate, part(14, 50, 20), true},
 		{"the rate has fallen", rate, part(14, 100, 0), true},
@@ -65,7 +65,8 @@ func TestInterimTotalsAbortAJobIfTheyAreNewer(t *testing.T) {
 	}
 }
 
-// Without a leading gate, aborting thresholds depend on interim totals, which may not arrive. So the job is cancelled.
+// While no gate leads or the ledger fails, only the interim totals can trigger a threshold that aborts the job, and
+// they may not arrive. So the job is cancelled after maxUnguarded.
 func TestAJobDoesNotRunUnguardedForLong(t *testing.T) {
 	errors := threshold.Condition{Figure: threshold.Errors, Operator: "<", Limit: 1}
 	failing := func(d time.Duration) knowledge {

@@ -185,6 +185,8 @@ func (in *Incident) faultOf(e incident.Event, s *Script) (f Fault, isCause bool)
 			f.Graceful, f.From = true, max(min(stop.From, e.From), e.From-shutdown).Duration()
 		}
 		const failover = 10 // heartbeats
+		// A record of revision 0 lacks the events and settings that were added to the format later, such as stalls of
+		// the gate.
 		f.Standbys = in.Record.Revision > 0 && e.Kind == incident.ManagerReplaced && !f.Graceful &&
 			e.Until-e.From > failover*withDefaults(in.Record.Datacenters[f.Datacenter]).Heartbeat
 	case incident.ManagerSilent:

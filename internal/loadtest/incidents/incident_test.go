@@ -120,15 +120,16 @@ func TestARunIsJudgedByPhaseEventsAndLoad(t *testing.T) {
 		real, run job    // the job of the incident, and the simulated job
 		differs   string // a part of the reported difference; empty if they are alike
 	}{
-		"phase":            {job{queued, 30, 0, 0, nil}, job{running, 30, 1, 0, nil}, "still RUNNING"},
-		"event":            {job{done, 30, 1, 100, stall}, job{done, 30, 1, 100, nil}, `the event "worker silent"`},
-		"a later wait":     {job{done, 30, 1, 100, later}, job{done, 30, 1, 100, nil}, "a later workflow"},
-		"more load":        {job{done, 30, 1, 40, replaced}, job{done, 30, 1, 75, replaced}, "more of the load"},
-		"less load":        {job{done, 30, 1, 75, replaced}, job{done, 30, 1, 40, replaced}, "less of the load"},
-		"similar load":     {job{done, 30, 1, 75, replaced}, job{done, 30, 1, 70, replaced}, ""},
-		"long, brief loss": {job{done, 800, 1, 99, replaced}, job{done, 38, 1, 79, replaced}, ""},
-		"long, for good":   {job{done, 800, 1, 50, lost}, job{done, 38, 1, 53, lost}, ""},
-		"long, no cause":   {job{done, 800, 1, 50, replaced}, job{done, 38, 1, 79, replaced}, "more of the load"},
+		"phase":          {job{queued, 30, 0, 0, nil}, job{running, 30, 1, 0, nil}, "still RUNNING"},
+		"event":          {job{done, 30, 1, 100, stall}, job{done, 30, 1, 100, nil}, `the event "worker silent"`},
+		"later workflow": {job{done, 30, 1, 100, later}, job{done, 30, 1, 100, nil}, "a later workflow"},
+		"more load":      {job{done, 30, 1, 40, replaced}, job{done, 30, 1, 75, replaced}, "more of the load"},
+		"less load":      {job{done, 30, 1, 75, replaced}, job{done, 30, 1, 40, replaced}, "less of the load"},
+		"similar load":   {job{done, 30, 1, 75, replaced}, job{done, 30, 1, 70, replaced}, ""},
+		// A long job loses a worker. In the last case, the short outage does not explain why half its load is missing.
+		"long, brief loss":   {job{done, 800, 1, 99, replaced}, job{done, 38, 1, 79, replaced}, ""},
+		"long, no successor": {job{done, 800, 1, 50, lost}, job{done, 38, 1, 53, lost}, ""},
+		"long, unexplained":  {job{done, 800, 1, 50, replaced}, job{done, 38, 1, 79, replaced}, "more of the load"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			in := &Incident{State: c.real.state.String(), Elapsed: 1000 * c.real.seconds, Record: record(c.real)}

@@ -78,8 +78,8 @@ func (in *Incident) causes(faults []Fault) (kinds []incident.Kind) {
 	return kinds
 }
 
-// laterWait is the cause that stands for a later workflow's wait in the queue, after the job's load had begun. No fault
-// causes that wait.
+// laterWait is the cause of an incident in which a later workflow has waited in the queue, after the job's load had
+// begun. No injected fault corresponds to that wait.
 const laterWait = incident.Queued + " (a later workflow)"
 
 // expectation is what a run must have in common with the incident.

@@ -200,10 +200,10 @@ func (s *Script) scaleCores(d incident.Datacenter, workflows []incident.Workflow
 	}
 }
 
-// assignWorkers moves each fault of a worker from its real shard to a simulated shard. Different shards stay different,
-// as far as there are enough simulated shards. If a successor continued the load in the real job, a simulated successor
-// needs a worker too. So the loss of a datacenter's last worker is made temporary, unless the record says when the
-// datacenter had no workers.
+// assignWorkers moves each fault of a worker from its real shard to a simulated shard. Faults on different real shards
+// get different simulated shards, as long as there are enough. If a successor continued the load in the real job, a
+// simulated successor needs a worker too. So the loss of a datacenter's last worker is made temporary, unless the
+// record says when the datacenter had no workers.
 func (s *Script) assignWorkers(in *Incident, workflows []incident.Workflow) {
 	shards := make([][]int, s.Datacenters)
 	var lost [maxDatacenters]int

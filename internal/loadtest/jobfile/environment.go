@@ -141,7 +141,7 @@ func (e *environment) fill(at string, t *load.Target) (err error) {
 	body = body.FillKnown(e.isVariable, find("body"))
 	t.Body, t.Uploads = body.Body, body.Uploads
 	for _, name := range t.IterationPlaceholders() {
-		// Still there only if |number has failed.
+		// A placeholder for a variable is left only if it has the form ${env.NAME|number}, and the value is no number.
 		if err == nil && e.isVariable(name) && strings.HasPrefix(name, ofEnvironment) {
 			err = &jobspec.Error{Field: at + ".http", Text: "${" + name + "|number}: must be a number, like 7 or 12.50"}
 		}

@@ -32,7 +32,7 @@ func TestValuesOfTheJobOverrideGeneratedValues(t *testing.T) {
 	for name, lines := range map[string]string{
 		"a column":  "data: {file: users.csv}\nhttp: {url: '/${uuid}'}",
 		"a step":    "steps: [{name: a, provide: {uuid: {json: /id}}}, {name: b, http: {url: '/${uuid}/${a.uuid}'}}]",
-		"a program": "http: {body: '${f(x)} ${now()}'}",
+		"JS source": "http: {body: '${f(x)} ${now()}'}",
 	} {
 		job, err := parseWithFile(t, "uuid\n7\n", lines)
 		require.NoError(t, err, name)

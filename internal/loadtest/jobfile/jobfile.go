@@ -61,7 +61,8 @@ func (j *Job) Require(conditions []string) error {
 	return j.resolveConditions()
 }
 
-// resolveConditions compares the conditions with the job. The error is a *jobspec.Error.
+// resolveConditions checks that the workflows, datacenters, steps and tags that the conditions name exist in the job.
+// The error is a *jobspec.Error.
 func (j *Job) resolveConditions() error {
 	var names []string
 	for _, w := range j.Spec.Workflows {
@@ -74,6 +75,7 @@ func (j *Job) resolveConditions() error {
 			err = cmp.Or(j.checkStep(t.Conditions[i].Of), t.Conditions[i].FindTagged(j.tags()))
 		}
 		if err == nil {
+			// checkCounted requires that the steps of the condition have statistics of their own.
 			err = cmp.Or(j.checkIterations(&t.Conditions[i]), j.checkCounted(&t.Conditions[i]))
 		}
 		if err != nil {

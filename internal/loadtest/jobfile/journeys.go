@@ -15,8 +15,8 @@ import (
 // workflow is never sent to a worker, so the size limits of messages do not apply.
 const MaxJourneySteps = 1000
 
-// validateJourneys is like jobspec.Validate, but accepts workflows that have too many steps or values for a worker. It
-// validates such a workflow one step at a time.
+// validateJourneys is like jobspec.Validate, but accepts workflows that exceed a worker's limits on steps or on
+// provided values (values extracted from responses). It validates such a workflow one step at a time.
 func validateJourneys(spec *protocol.JobSpec) error {
 	short := *spec
 	short.Workflows = slices.Clone(spec.Workflows)

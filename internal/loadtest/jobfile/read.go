@@ -51,6 +51,7 @@ func (r *reader) locate(err error) error {
 // read reads the YAML mapping n into to, by a table of its keys. at is the path of the mapping in the file.
 func read[T any](r *reader, at string, n yamlfile.Node, keys []key[T], to *T) error {
 	for _, k := range keys {
+		// def is the key's default value. With gateDefault, the gate applies it, so the field stays zero here.
 		if k.def != "" && !k.gateDefault {
 			if err := setText(k.dest(to), k.def); err != nil {
 				return n.Errorf(join(at, k.name), "default %q: %v", k.def, err)

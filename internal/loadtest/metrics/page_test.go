@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/metrics"
 )
 
-// The page lists every metric with its meaning.
+// The manual's page about results lists every metric with its meaning.
 func TestMetricsPageIsFresh(t *testing.T) {
 	const page, begin, end = "../../../docs/reference/results.md", "<!-- metrics: generated -->\n", "<!-- end -->"
 	text, err := os.ReadFile(page)
@@ -32,7 +32,7 @@ func TestMetricsPageIsFresh(t *testing.T) {
 		}
 	}
 	fresh := before + begin + table + end + after
-	if need.Write() {
+	if need.Write() { // the test runs with -write
 		require.NoError(t, os.WriteFile(page, []byte(fresh), 0o644))
 		return
 	}

@@ -17,7 +17,9 @@ const maxParts = 500
 
 // part is a workflow or one of its steps, over all datacenters.
 type part struct {
-	requests, times tagged // the counter of requests, and the histogram of response times
+	// A tagged is a metric with extra labels for the tags of the workflow or step. requests is the counter of requests,
+	// and times is the histogram of response times.
+	requests, times tagged
 	labels          []string
 	counts          stats.Counts
 	sketch          *stats.Sketch

@@ -21,13 +21,13 @@ const (
 // safe for concurrent use.
 type Headlines struct {
 	gate  *client.Client
-	slots chan struct{} // has an element for each reading that asks the gate
+	slots chan struct{} // a semaphore that limits the concurrent reads from the gate
 
 	mu   sync.Mutex // guards rows and their fields
 	rows map[string]*row
 }
 
-// row is what is known of a job.
+// row is the cached headline of one job. A reading is one fetch of the job's result from the gate.
 type row struct {
 	headline   *results.Headline // nil until a reading has succeeded
 	reading    chan struct{}     // closed when the last reading has ended
@@ -98,7 +98,7 @@ func (h *Headlines) read(job string, r *row) {
 	switch {
 	case err != nil:
 		r.headline = nil // Old figures would look current.
-	case d.Live != nil:
+	case d.Live != nil: // the job is still running
 		r.polls.record(time.Now(), status, nil, status)
 		d.Live.Stale = r.polls.staleness(time.Now(), 0, jobOf(h.gate, status).criteria.Recording.Window)
 		r.headline = new(d.Headline())

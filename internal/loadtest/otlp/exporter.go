@@ -69,7 +69,7 @@ func (e *Exporter) Stop() {
 }
 
 const (
-	// patience is how many reports in a row may fail before the user is warned. The next report replaces a lost one.
+	// patience is how many reports in a row may fail before the user is warned. The next report replaces a lost report.
 	patience = 3
 	// maxLast is how long the last report waits for a collector that responds with Retry-After. maxBackoff is about the
 	// longest pause between retries without that header.

@@ -27,8 +27,8 @@ func Violated(t threshold.Set, course *series.Recorder, totals *measured.Totals)
 const interimSpread = 2 * time.Second
 
 // ViolatedByInterim is like Violated for totals with interim sums, which are newer than the time series in course. If
-// whole is set, no worker is missing from the totals, and rates are judged by the totals too, over the span that is
-// most favorable to the target.
+// whole is set, no worker is missing from the totals, so conditions on rates are judged by the totals, too. The length
+// of time that the totals cover is uncertain; the length that is most favorable to the target is assumed.
 func ViolatedByInterim(
 	t threshold.Set, course *series.Recorder, totals *measured.Totals, whole bool,
 ) *results.Threshold {
@@ -129,6 +129,7 @@ func (f *figures) judgeSoFar(c *threshold.Condition, limits *threshold.Set) resu
 			return judged
 		}
 	}
+	// inOtherSteps says that there are no figures, because the step is counted only together with other steps.
 	if f.Counts.Sent()+f.Counts.NotSent[stats.NotStarted] == 0 && !f.inOtherSteps {
 		return results.Threshold{
 			Name: c.Name, Limit: c.Bound, Crossed: true, Undecided: true, Seen: "nothing was measured yet",

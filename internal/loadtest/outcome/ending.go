@@ -15,7 +15,7 @@ type Ending struct {
 	Thresholds  []results.Threshold
 	Interrupted bool               // the user did not want to wait for the result
 	Aborted     *results.Threshold // the crossed threshold for which the run was cancelled
-	// The threshold in Aborted was crossed by interim totals, which may lack some workers.
+	// ByInterim says that the threshold in Aborted was crossed by interim totals, which may lack some workers.
 	ByInterim bool
 	Unguarded bool // the run was cancelled because the thresholds that abort it could not be checked
 
@@ -26,10 +26,10 @@ type Ending struct {
 	WarmUp     time.Duration
 	Course     *series.Recorder // the job's time series
 
-	// Highest is what a search for the highest rate has found; nil without a search. The other fields then describe
-	// the search's best step.
+	// Highest is the result of a search for the highest rate, which runs the job at several rates. The other fields
+	// then describe the best of these runs. Highest is nil without such a search.
 	Highest *results.HighestRate
 
 	limitsErrors bool // a threshold limits the errors of the whole job; set by Judge
-	cut          cut  // set if Result was reduced to the measured requests, as without a warm-up; see measuredPart
+	cut          cut  // set if Result was reduced to the measured requests, which exclude the warm-up; see measuredPart
 }

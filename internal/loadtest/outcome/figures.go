@@ -17,7 +17,8 @@ type figures struct {
 	generator       stats.Measures // the generator's delays and stalls in the workflows that have these requests
 	waiting         stats.Sketch   // how long requests in flight have waited so far
 	span            series.Span    // the time span from which Known.Span is computed
-	// There are no figures, because a step is counted only together with others, under stats.OtherSteps.
+	// inOtherSteps says that there are no figures, because the workflow has so many steps that the condition's step is
+	// counted only in their common entry, stats.OtherSteps.
 	inOtherSteps bool
 
 	unplaced stats.Counts // requests that are not in Counts, but may belong there
@@ -137,7 +138,7 @@ type evidence struct {
 	measured       *series.Measured // after the warm-up
 	hasAllRequests bool             // measured lacks no request that the result has
 	hasHoles       bool             // the time series lacks some requests
-	ofGate         bool             // measured are the gate's totals, and not the sum of the windows
+	ofGate         bool             // the field measured has the gate's totals, and not the sum of the windows
 	byPlan         bool             // the workers have excluded the warm-up, by each request's planned start
 }
 

@@ -38,8 +38,9 @@ func (e *Ending) mayHaveStep(workflow, step string) bool {
 	return slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Workflow == workflow && p.Iterations })
 }
 
-// arrivals returns how many arrivals are known to be lost, how many were sent, and how many were planned, in the part
-// of the job that a condition selects. Lost load has no timestamps, so all of it counts as planned after the warm-up.
+// arrivals returns how many arrivals are known to be lost, how many were sent, and how many were planned in p. A part
+// is the portion of a job that a threshold's condition selects, such as one workflow or one step. Lost load has no
+// timestamps, so all of it counts as planned after the warm-up.
 func (p *part) arrivals() (lost, sent, planned uint64) {
 	var counted uint64
 	for i := range p.lines {

@@ -158,7 +158,8 @@ func TestTimeoutsOfALostWorkerDoNotFailTheTarget(t *testing.T) {
 	require.Equal(t, exitcode.Incomplete, judgeLoss(t, e, conditions(t, 0, "errors < 1").Conditions[0], 0.01))
 }
 
-// For a threshold such as "rate > 95%", a step counts as sent to the same share of the plan as its workflow.
+// For a threshold such as "rate > 95%", the fraction of a step's planned requests that were sent is taken from its
+// workflow.
 func TestAStepHasTheSentShareOfItsWorkflow(t *testing.T) {
 	var waiting stats.Line
 	waiting.Applied.NotSent[stats.NotStarted] = 10

@@ -117,6 +117,7 @@ func TestAStalledWorkerDoesNotFailTheTarget(t *testing.T) {
 func TestHangingRequestsAbortAJob(t *testing.T) {
 	e, set := jobWithWarmUp(func(string, *load.Sample) {}), conditions(t, 2*time.Second, "p95 < 1s or abort after 5s")
 	for hanging, aborts := range map[uint64]bool{10: false, 100: true} {
+		// Waiting says for how long the requests in flight have waited: here, hanging requests for 2 s each.
 		totals := e.Result.Measured.With([]*stats.Entry{{
 			K: 10, Divided: true, Waiting: stats.Steps{{Service: *uniformSketch(2*time.Second, hanging)}},
 		}})
@@ -133,7 +134,7 @@ func TestLateResultsDoNotExcuseRequestsThatStillHang(t *testing.T) {
 			}
 		})
 		e.Result.State = protocol.JobCancelled
-		e.Result.Lateness.Add(2 * time.Second)
+		e.Result.Lateness.Add(2 * time.Second) // some entries have arrived 2 s after the end of their window
 		e.Aborted = &results.Threshold{Name: "p95", Limit: "< 1s", Crossed: true, InFlight: true}
 		require.Equal(t, want, judgedBy(t, e, "p95 < 1s or abort").ExitCode(), hanging)
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
 )
 
-// phasesOf returns the phases that requests had.
+// phasesOf returns the quantiles of the duration of each phase of a request: DNS lookup, connecting, TLS handshake, the
+// wait for the first byte, and the transfer. It leaves out the phases that no request had.
 func phasesOf(times *stats.PhaseTimes) map[string]results.Quantiles {
 	if times == nil {
 		return nil

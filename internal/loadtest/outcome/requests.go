@@ -48,7 +48,7 @@ func (e *Ending) stepsOf(w *protocol.WorkflowResult) uint64 {
 	return uint64(max(len(w.Steps), 1))
 }
 
-// plus returns the sum of the counts and of the causes of some requests.
+// plus adds the requests in more to counts and causes, and returns both sums.
 func plus(counts stats.Counts, causes stats.Causes, more stats.Requests) (stats.Counts, stats.Causes) {
 	counts, _ = counts.Add(more.Counts) // The plan bounds the sum.
 	causes = slices.Clone(causes)
@@ -58,7 +58,7 @@ func plus(counts stats.Counts, causes stats.Causes, more stats.Requests) (stats.
 
 // sumWithAllSteps is like sumOf, but an iteration that did not start counts with all its steps.
 func (e *Ending) sumWithAllSteps() (sum stats.Line, causes stats.Causes) {
-	r, whole := e.Result, cmp.Or(e.cut.whole, e).Result // whole also includes the warm-up
+	r, whole := e.Result, cmp.Or(e.cut.whole, e).Result // whole is the result that also includes the warm-up
 	sum, causes = sumOf(r), r.InRequests().Causes
 	if !r.HasIterations() {
 		sum.Planned = r.Planned

@@ -69,7 +69,7 @@ func (e *Ending) LiveDocument() *results.Document {
 // Status returns the state of a job as a few lines of text, with the figures and the verdict of its document.
 func Status(s protocol.JobStatus, whole *results.Document) string {
 	var b strings.Builder
-	d := whole.AsMeasured()
+	d := whole.AsMeasured() // has the totals of the measured part of the job, if there are any
 	fmt.Fprintf(&b, "%s\n", State(s))
 	if d.Queued() > 0 && s.MaxWait > 0 {
 		fmt.Fprintf(&b, "  waited %.1fs in the queue, at most %v\n", d.Queued().Seconds(), s.MaxWait)
@@ -179,8 +179,8 @@ type statusDocument struct {
 	Reason      string            `json:"reason,omitempty"`
 }
 
-// measuredStatus has those fields of results.Measured, the totals of the measured part of a job, that are also known
-// while the job runs.
+// measuredStatus has the totals of the measured part of a job, which leaves out the warm-up. It has only the fields of
+// results.Measured that are already known while the job runs.
 type measuredStatus struct {
 	Planned  uint64            `json:"planned"`
 	Requests uint64            `json:"requests"`

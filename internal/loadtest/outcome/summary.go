@@ -15,6 +15,8 @@ import (
 // internals.
 func Summary(whole *results.Document, verbose bool) string {
 	var b strings.Builder
+	// If the job measures only a part of its requests, d has the totals of that part in place of the whole job's
+	// totals.
 	d := whole.AsMeasured()
 	if d.HighestRate != nil {
 		highestRateLines(&b, d)

@@ -32,7 +32,8 @@ func (e *Ending) Judge(t threshold.Set) {
 	e.Thresholds, e.limitsErrors = shares(r, t, max(delay.Quantile(0.99), userDelay(&r.Books.Sum))), t.Stated[failed]
 	for i := range e.Thresholds {
 		// In a closed model, only the workers' reports tell how many requests were planned. Without them, the share of
-		// failed requests is not known.
+		// failed requests is not known. Crossed means that a limit is exceeded, and Undecided that the target may not
+		// be to blame, so there is no verdict.
 		switch l := &e.Thresholds[i]; {
 		case l.Name != failed || !l.Crossed:
 		case e.hasUncountedUsers():
@@ -52,6 +53,7 @@ func (e *Ending) Judge(t threshold.Set) {
 		if c.Default && judged.Unmeasured {
 			continue // Unlike a stated threshold, the default also holds if there are no requests.
 		}
+		// inOtherSteps says that the condition's step has no figures, because it is counted only together with others.
 		if t.WarmUp > 0 && judged.Unmeasured && !p.inOtherSteps {
 			judged.Seen += " after the warm-up"
 		}
@@ -79,8 +81,9 @@ func (e *Ending) Judge(t threshold.Set) {
 // were late or missing, or the load generator stalled, that figure may lack requests, so the final result must confirm
 // it.
 func (e *Ending) abortOf(p *part) results.Threshold {
-	// A window may close early, before a workflow begins in it. An entry that the gate would otherwise have waited for
-	// does not count as late here. ByInterim says that interim totals, which may lack some workers, caused the abort.
+	// A window of the time series may close early, before a workflow begins in it. An entry that then arrives within
+	// ClosingTolerance does not count as late here, because the gate would otherwise have waited for it. ByInterim says
+	// that the abort was caused by interim totals, which may lack the requests of some workers.
 	aborted, wereLate := *e.Aborted, e.Result.Lateness.Max() > stats.DefaultConfig().ClosingTolerance || e.ByInterim
 	if aborted.InFlight { // The abort has interrupted the hanging requests, so the final response times lack them.
 		times := uniformSketch(time.Duration(p.condition.Limit*(1+2*stats.RelativeError)), p.Counts.Interrupted)

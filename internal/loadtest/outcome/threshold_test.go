@@ -27,10 +27,11 @@ func TestUnrunLoadIsLostUnlessCancelledBeforeItsWorkflowStarted(t *testing.T) {
 	}{
 		"cancelled in the queue":    {protocol.JobCancelled, protocol.EndCancelled, notRun, "wf", false, none},
 		"cancelled before its turn": {protocol.JobCancelled, protocol.EndCancelled, ran, "first", false, none},
-		"another has lost a worker": {
+		"another workflow has lost a worker": {
 			protocol.JobCancelled, protocol.EndCancelled, stats.Line{WorkerLost: 50}, "first", false, half,
 		},
-		"a datacenter has refused":  {protocol.JobCancelled, protocol.EndCancelled, ran, "wf", false, half},
+		"a datacenter has refused": {protocol.JobCancelled, protocol.EndCancelled, ran, "wf", false, half},
+		// Workers have missed a change of the job's load, so the workflow has started but no shard has run.
 		"workers missed a change":   {protocol.JobCancelled, protocol.EndCancelled, notRun, "wf", true, all},
 		"skipped before the cancel": {protocol.JobCancelled, protocol.EndSkipped, ran, "first", false, half},
 		"timed out in the queue":    {protocol.JobTimeout, protocol.EndLost, notRun, "wf", false, all},

@@ -73,12 +73,12 @@ func (e *Ending) partOf(c *threshold.Condition, limits *threshold.Set, known *ev
 	f := figuresOf(c, e.Course, known.measured, known.warmUp, known.figures)
 	p := &part{f, c, limits, known, e.linesOf(c), len(e.Status.Changes) > 0}
 	if c.Selector != "" {
-		// Unplaced has the requests that are not in the part's counts, but may belong there.
+		// unplaced has the requests that are not in the part's counts, but may belong there.
 		p.unplaced, _ = p.unplaced.Add(unassigned(e.Result))
 	}
 	if c.Iteration && !known.hasAllRequests {
 		ended, _ := p.sum(func(l *stats.Line) uint64 { return l.Applied.Measured() })
-		p.untimed = subOrZero(uint64(ended), p.Times.Count())
+		p.untimed = subOrZero(uint64(ended), p.Times.Count()) // response times that p.Times may lack
 	}
 	iterates := e.Result.HasIterations() || // The result does not show the steps of a workflow that never started.
 		slices.ContainsFunc(e.Plan, func(p results.Plan) bool { return p.Iterations })
@@ -137,7 +137,8 @@ func lostLoad(p *part) (g threshold.Gap, isTolerated bool) {
 	absent := p.lostUserTime()
 	g = threshold.Unknown(n + absent.requests(p.Counts.Sent()))
 	isWithin := max((float64(lost)+unreported)/float64(max(planned, 1)), absent.share()) <= p.limits.WorkerLost
-	// The windows do not tell for how long users would have run without the loss of their worker.
+	// If the duration is taken from the windows, it does not show how long users would have run had their worker not
+	// been lost.
 	if p.span.ByWindows && p.condition.Figure == threshold.PerSecond && slices.ContainsFunc(p.result.Lost, p.has) {
 		isWithin = false
 	}
@@ -214,6 +215,7 @@ func lateResults(p *part) (g threshold.Gap, isTolerated bool) {
 		Sent: float64(u.Sent()), Planned: float64(u.NotSentTotal()), OK: float64(u.OK), Failed: float64(u.Failed),
 	}
 	if p.untimed > 0 {
+		// Times is the number of unknown response times, and Slowest is the longest that any of them can be.
 		g.Times, g.Slowest = float64(p.untimed), float64(p.wholeLatency("").Max())
 		if p.condition.Iteration {
 			g.Slowest = float64(p.result.Measures.Latency.Max())

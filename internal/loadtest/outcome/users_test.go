@@ -41,6 +41,8 @@ func TestUsersWhoDoNotRunAreLostLoad(t *testing.T) {
 		text    string // a threshold
 		want    int    // the exit code
 	}{
+		// In most cases, a part of the users' time is lost. A loss of over 1% of the time that a threshold covers
+		// makes the result incomplete.
 		"all run":       {text: "rate > 99%", want: exitcode.OK},
 		"tolerated":     {wf: stats.Line{UserTimeLost: 9_000}, text: "max < 1s", want: exitcode.OK},
 		"a low rate":    {wf: stats.Line{UserTimeLost: 9_000}, text: "rate > 99.5%", want: exitcode.Incomplete},

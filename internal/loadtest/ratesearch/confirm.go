@@ -23,7 +23,7 @@ func confirm(c Config, found Decision, tests []Step, left time.Duration) Decisio
 	}
 	for _, s := range tests {
 		switch {
-		case s.Holds():
+		case s.Holds(): // the step has met all criteria
 			found.Estimate = next.Estimate
 			return found
 		case !s.Late: // A step in which the load generator sent too late says nothing about the target.

@@ -131,6 +131,7 @@ func narrow(c Config, steps []Step) Decision {
 		near = true
 		d.Estimate = estimate(held, failed, steps)
 		d.Rate = min(nextNear(d.Estimate, held, failed, steps), 2*held, failed)
+		// systematicError lowers the estimate slightly, because a step is too short to show a slowly growing queue.
 		d.Estimate.Rate, d.Low = min(d.Estimate.Rate, failed/systematicError), min(d.Low, failed/systematicError)
 		if d.High < precision*d.Low {
 			d.State = Found
@@ -138,6 +139,7 @@ func narrow(c Config, steps []Step) Decision {
 	case failed > 0:
 		d.Estimate = Estimate{High: failed}
 		d.Rate = failed / 4
+		// saturation returns the mean throughput of the steps that have overloaded the target.
 		if answered := saturation(steps).rate; answered < 0.9*failed {
 			d.Rate = max(d.Rate, 0.9*answered)
 		}

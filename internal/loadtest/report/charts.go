@@ -284,8 +284,9 @@ func errorChart(d *results.Document) chart {
 	return c
 }
 
-// unsentWhileRunning returns the count of a point's requests that were not sent, without the rest of a cancelled plan.
-// That rest is counted in the point of the cancellation, where it would dwarf the errors.
+// unsentWhileRunning returns a function that counts a point's requests that were not sent. It leaves out the requests
+// that were still planned when the job was cancelled: they are all counted in the point of the cancellation, where they
+// would dwarf the errors.
 func unsentWhileRunning(d *results.Document) func(*series.Point) uint64 {
 	rest, points := d.NotSent["cancelled"], d.Series.Points
 	cancelled := map[*series.Point]uint64{}

@@ -58,6 +58,7 @@ func highestOf(d *results.Document) *highest {
 		name, class string
 		time        func(*results.RateStep) *float64
 	}{
+		// The second text is the CSS class that gives the line its colour.
 		{"p99", "q3", func(s *results.RateStep) *float64 { return s.P99 }},
 		{"p50", "q1", func(s *results.RateStep) *float64 { return s.P50 }},
 	} {

@@ -75,8 +75,7 @@ type List struct {
 	Keeps    bool // the gate keeps earlier results, and lists them at the path "results"
 }
 
-// WriteLiveJobs writes a list of jobs as a page that asks its server for updates, as with Options.Updated. The page of
-// a job is at jobs/ID.
+// WriteLiveJobs writes a list of jobs as a page that asks its server for updates. The page of a job is at jobs/ID.
 func WriteLiveJobs(w io.Writer, l List) error {
 	return write(w, listOf(l), Options{Updated: true})
 }

@@ -69,7 +69,7 @@ type page struct {
 	Jobs        []Job
 	Datacenters []Datacenter
 	StandsBy    string // which gate leads in place of this gate, if any; see List
-	Keeps       bool   // the gate keeps earlier results; see List
+	Keeps       bool   // the gate keeps the results of earlier jobs; see List
 
 	Runs *runs // set if the page lists the results of earlier jobs
 }

@@ -26,13 +26,13 @@ const (
 	LimitTarget    = "target"    // the target exceeds the criteria at higher rates
 	LimitGenerator = "generator" // the load generator cannot send a higher rate
 	LimitTime      = "time"      // every rate has held, until the time or the range of rates was used up
-	LimitStopped   = "stopped"   // by an interrupt, or the gate is gone
+	LimitStopped   = "stopped"   // the user has interrupted the search, or the gate is gone
 	// LimitUnconfirmed means that there is no verdict: the rate that short steps have found did not hold in a longer
 	// step.
 	LimitUnconfirmed = "unconfirmed"
 )
 
-// RateStep is what was measured at one rate of a search, after its warm-up.
+// RateStep is what was measured in one step of a search, a period of load at one rate, after the step's warm-up.
 type RateStep struct {
 	Rate float64 `json:"rate" jsonschema:"as planned"`
 	// Answered is the number of responses a second.
@@ -43,7 +43,8 @@ type RateStep struct {
 	P50      *float64 `json:"p50_ms"`
 	P99      *float64 `json:"p99_ms"`
 	DelayP99 *float64 `json:"send_lag_p99_ms" jsonschema:"generator delay"`
-	// Processors is 0 if it is not known, as on a cluster.
+	// Processors is the share of the load generator's CPU time that was used. It is 0 if it is not known, as on a
+	// cluster.
 	Processors float64 `json:"processors,omitempty" jsonschema:"share of this machine's CPU time that was used, 0 to 1"`
 
 	Result string `json:"result" jsonschema:"holds, exceeds, or late: the load generator was"`

@@ -23,7 +23,7 @@ func OneLine(text string) string {
 	return ciCommand.ReplaceAllString(text, "${1}\ufffd$2")
 }
 
-// Clock describes a wall clock that is off by a second or more. The reference is the job's time, which comes from the
+// Clock describes a wall clock that is off by a second or more. The reference is the job's clock, which continues the
 // clock of the gate that accepted the job.
 type Clock struct {
 	Worker     string  `json:"worker,omitempty" jsonschema:"missing for a gate that has continued the job"`

@@ -17,7 +17,7 @@ type Measured struct {
 
 	Planned uint64 `json:"planned"`
 	Counts
-	Followed   uint64               `json:"followed,omitempty"`
+	Followed   uint64               `json:"followed,omitempty"` // additional requests, to follow redirects
 	Resent     uint64               `json:"resent,omitempty"`
 	Iterations *Iterations          `json:"iterations,omitempty"`
 	Throughput float64              `json:"throughput,omitempty"`

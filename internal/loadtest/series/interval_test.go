@@ -108,6 +108,7 @@ func TestTheCostOfAnIntervalDoesNotGrowWithOtherWorkflows(t *testing.T) {
 		}
 		r := New(Config{Window: size})
 		for k := range int64(32) {
+			// windowOf returns window number k, in which each of the parts has 5 requests of 1 ms.
 			r.Callbacks().Windows([]stats.Window{windowOf(k, 1, 5, parts...)})
 		}
 		return testing.AllocsPerRun(1, func() {

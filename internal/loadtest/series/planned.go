@@ -57,7 +57,8 @@ type delays map[string]time.Duration
 
 // startDelays returns how long after the start of its first window the load of each workflow started. Windows start at
 // round times, but load starts at any moment. The number of arrivals in the first window shows for how much of that
-// window load was due. A workflow whose first window is in the table already keeps its earlier delay.
+// window load was due. If that window has already moved from r.recent into r.table, which has only sums, the workflow
+// keeps the delay that was computed before.
 func (r *Recorder) startDelays() delays {
 	all := delays{}
 	for name, first := range r.started {
@@ -108,8 +109,9 @@ func (r *Recorder) loadStart() time.Duration {
 	return start
 }
 
-// planned returns how many requests are due in a time step, for the job, workflow or datacenter that at names. It
-// returns nil if that is not known, as for iterations.
+// planned returns how many requests are due in a time step (the r.table.width windows of one point of the series), for
+// the job, workflow or datacenter that at names. It returns nil if that is not known, as when the plan counts
+// iterations instead of requests.
 func (r *Recorder) planned(at place, step int) *uint64 {
 	sum, known := uint64(0), false
 	for of, plan := range r.plans {

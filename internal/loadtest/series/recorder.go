@@ -55,7 +55,7 @@ type Recorder struct {
 	completed  bool     // the job has sent all of its load
 	whole      []string // the workflows that have sent all their arrivals
 	stopped    delays   // by workflow: when its load was stopped early; nil until the job has ended
-	hasAllEnds bool     // last is known for each workflow, even if some windows were reduced to their counts; see gap
+	hasAllEnds bool     // last is known for each workflow, even if the gate has dropped some windows; see gap
 
 	warmUpRules []measured.Applied // from the result: how much of each workflow is warm-up
 	rulesWarmUp time.Duration      // the job's warm-up, from which the gate has derived warmUpRules
@@ -65,14 +65,14 @@ type Recorder struct {
 	storedBefore int64          // every window before this index is in the table
 
 	warming, measured tallies // sums of the table's windows during the warm-up, and after it
-	mixed             bool    // some statistics count as warm-up only because they were merged; see divide
+	mixed             bool    // some statistics count as warm-up only because they merge several windows
 
 	points      map[place][]Point // as the last call of Series returned them
 	width       int64             // the table's width, its number of windows in a time step, at that call
 	changedFrom int64             // no window before this index has changed since that call
 }
 
-// Bounds of the recent windows. A gate changes a window for 5 s by default; a part takes about 2 KB.
+// Bounds of the recent windows. By default, a gate may revise a window for 5 s. A part takes about 2 KB.
 const (
 	maxRecentWindows = 256
 	maxRecentParts   = 4096
@@ -173,13 +173,13 @@ func (r *Recorder) recordWindow(w stats.Window) {
 			r.lastSend[name] = max(r.lastSend[name], w.K)
 		}
 		if !r.hasIterations[name] && w.Parts[i].Tally.HasIterations() {
-			// What was due in each point is not known any more.
+			// The plan counts iterations, so the number of planned requests is now unknown for every point.
 			r.hasIterations[name], r.changedFrom = true, r.table.first
 		}
 	}
 	r.table.growTo(w.K)
 	r.changedFrom = min(r.changedFrom, w.K)
-	if n := len(r.recent); n > 0 { // what is planned in a point counts up to the newest window
+	if n := len(r.recent); n > 0 { // the planned requests of a point are counted up to the newest window
 		r.changedFrom = min(r.changedFrom, r.recent[n-1].K)
 	}
 	i, known := slices.BinarySearchFunc(r.recent, w.K, func(o stats.Window, k int64) int {

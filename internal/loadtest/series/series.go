@@ -107,13 +107,14 @@ func (s *Series) Rate(i int, n uint64) float64 {
 	return float64(float64(n) / length * 1000)
 }
 
+// pointOf converts a cell, the statistics that were collected for one time step, to a Point.
 func pointOf(c *cell) Point {
 	p := Point{
 		Answered: c.responses(), OK: c.counts.OK, Failed: c.counts.Failed, Unknown: c.counts.Unknown,
 		Interrupted: c.counts.Interrupted, NotSent: c.counts.NotSentTotal(), Iterations: c.iterations,
 		Errors: maps.Clone(c.errors), started: c.counts.Started,
 	}
-	if n := c.latency.Count(); n > c.untimed {
+	if n := c.latency.Count(); n > c.untimed { // untimed counts the requests that failed at once.
 		above := float64(n-c.untimed) / float64(n) // Requests that failed at once are taken to be the fastest.
 		timed := func(q float64) *float64 { return quantile(&c.latency, q+float64((1-q)*(1-above))) }
 		p.P50, p.P90, p.P95, p.P99, p.Max = timed(0.5), timed(0.9), timed(0.95), timed(0.99), timed(1)

@@ -293,8 +293,8 @@ func TestRequestsAndResponsesAreSeparateTimeSeries(t *testing.T) {
 func TestAWorkflowThatStartsLateWithoutADependencyCountsAsLate(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(10), Duration: 10 * time.Second}
 	for _, c := range []struct {
-		second int64 // when the second workflow started
-		later  []string
+		second int64    // when the second workflow started
+		later  []string // the workflows that start after others have ended
 		want   Span
 	}{
 		{0, nil, Span{Length: 10 * time.Second}}, {1, nil, Span{Length: 10 * time.Second}},

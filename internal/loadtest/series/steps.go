@@ -43,8 +43,8 @@ func (r *Recorder) uncountSteps(w *stats.Window) {
 func (r *Recorder) Steps(workflow string) []Step { return r.config.Steps[workflow] }
 
 // Carried estimates how many measured requests were carried over from the warm-up: their iterations began during it.
-// They are not part of the load that was due in the Span. steps has the measured requests of all steps of the workflow,
-// and has selects the steps to count.
+// They are not part of the load that was planned for the time after the warm-up. steps has the measured requests of all
+// steps of the workflow, and has selects the steps to count.
 //
 // A step is due later than its iteration by the pauses and the response times before it, so it is measured for that
 // much longer.
@@ -71,8 +71,9 @@ func (r *Recorder) Carried(
 	return n
 }
 
-// IsPooled reports whether a step seems to be counted under stats.OtherSteps: the workflow has an entry for
-// stats.OtherSteps, but no entry for the step.
+// IsPooled reports whether a step seems to be counted under stats.OtherSteps, the name that the steps share if a
+// workflow has too many to count separately. That is so if the workflow has an entry for stats.OtherSteps, but no entry
+// for the step.
 func (r *Recorder) IsPooled(workflow, step string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

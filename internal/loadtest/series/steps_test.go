@@ -29,8 +29,8 @@ func TestStepsOfSeveralWorkflowsAreAllMeasured(t *testing.T) {
 	require.EqualValues(t, 2, counts["0"])
 }
 
-// The span is for how long load was due after the warm-up. The workflow buy has the steps login and pay, and browse has
-// neither. No window shows the step pay.
+// The span is the length of time for which load was due after the warm-up. The workflow buy has the steps login and
+// pay, and browse has neither. No window shows the step pay. K is the number of a window.
 func TestTheSpanComesFromThePlans(t *testing.T) {
 	const s = time.Second
 	constant := load.Plan{Rate: load.PerSecond(1), Duration: 10 * s}
@@ -79,8 +79,8 @@ func TestCarriedCountsRequestsOfIterationsBegunInTheWarmUp(t *testing.T) {
 	require.Zero(t, r.Carried("buy", 10*s, steps, func(step string) bool { return step == "login" }))
 }
 
-// Iterations begin for 4 s, and send their second step 3 s later. The last window comes again with a late entry. That
-// must not look like a worker that has started late, and so sends after the end of the plan.
+// Iterations begin for 4 s, and send their second step 3 s later. The last window is reported a second time, as a
+// revision. That must not look like a worker that has started late, and so sends after the end of the plan.
 func TestARevisedWindowShowsNoLateWorker(t *testing.T) {
 	plan := load.Plan{Rate: load.PerSecond(1), Duration: 4 * time.Second}
 	r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})

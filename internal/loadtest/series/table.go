@@ -16,8 +16,8 @@ const (
 // maxSteps is how many steps of workflows have a line of their own. The steps whose requests end first get the lines.
 const maxSteps = 64
 
-// place names a line of the series: a workflow, a step of a workflow, or a datacenter. The zero value names the whole
-// job.
+// place names a line of the series, which is one curve over time: a workflow, a step of a workflow, or a datacenter.
+// The zero value names the whole job.
 type place struct{ datacenter, workflow, step string }
 
 // cell is what happened to requests in one time step of the table at one place.

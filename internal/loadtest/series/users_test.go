@@ -9,6 +9,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load"
 )
 
+// User time is the number of users integrated over time. This plan has 200 user-seconds.
 func TestWarmUpShareIsAFractionOfThePlannedUserTime(t *testing.T) {
 	const s = time.Second
 	plan := load.WithUsers(load.Stage{To: 10, For: 10 * s}, load.Stage{From: 10, To: 10, For: 15 * s})

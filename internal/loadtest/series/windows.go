@@ -11,7 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/corelib/measured"
 )
 
-// This file aligns the plans with the windows. All times are since the start of the first window.
+// This file aligns the plans with the windows. All times are since the start of the first window. The maps started,
+// last and lastSend of a Recorder have, by workflow, the index of its first window, of its last window, and of the last
+// window in which it has sent a request.
 
 // loadEnd returns when the last arrival of any workflow was due. With tail, it is when the last request was sent.
 func (r *Recorder) loadEnd(tail bool) (end time.Duration) {
@@ -52,7 +54,8 @@ func (r *Recorder) elapsed(workflow string, tail bool) time.Duration {
 	if tail && r.hasIterations[workflow] {
 		// The first and the last window are only partly loaded.
 		last := r.endOf(workflow) - r.config.Window
-		if sent := max(r.lastSend[workflow], r.lastSend[""]); sent > 0 { // A late worker also reports a pause late.
+		// A worker that lags also reports a pause late.
+		if sent := max(r.lastSend[workflow], r.lastSend[""]); sent > 0 {
 			last = min(last, r.windowStart(sent))
 		}
 		length = max(length, last-from)

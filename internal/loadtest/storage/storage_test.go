@@ -75,7 +75,7 @@ func TestAnUnfinishedFileIsNotReportedAsDamaged(t *testing.T) {
 		require.ErrorIs(t, err, syscall.ENOSPC)
 		require.NoFileExists(t, path, "the next start creates it")
 	})
-	t.Run("a short file is named", func(t *testing.T) {
+	t.Run("the error names a truncated file", func(t *testing.T) {
 		folder := filled(t)
 		path := filepath.Join(folder, FileName)
 		require.NoError(t, os.Truncate(path, 4096))

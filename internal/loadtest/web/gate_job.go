@@ -26,7 +26,7 @@ type jobPage struct {
 
 // Bounds of the pages of jobs.
 const (
-	maxOpen   = 32               // pages, each with its own recording
+	maxOpen   = 32               // open pages; each records the time series of its job
 	maxUnseen = time.Minute      // how long a job is followed if nobody looks at its page
 	maxLoad   = 10 * time.Second // how long a request waits for the result of a job that has ended
 )
@@ -99,7 +99,7 @@ func (p *GatePages) openPage(report *gate.JobReport) (_ jobPage, err error) {
 	}
 	job.Name, job.Started = report.Name, time.Now().Add(-p.age(&report.Status))
 	page := jobPage{Page: NewPage(Result(job.Document)), owner: report.Owner, team: report.Team}
-	page.isBelowGateList = true
+	page.isBelowGateList = true // the page is reached from the gate's list of jobs
 	loaded := make(chan struct{})
 	if report.Status.State.Terminal() {
 		page.loaded = loaded

@@ -206,7 +206,7 @@ func drawSteps(random *rand.Rand, folders ...string) (steps []string) {
 	return steps
 }
 
-// The same steps run without the firewall in a twin folder, so the kernel serves as the oracle.
+// The same steps run without the firewall in a second, identical folder, so the kernel serves as the oracle.
 func TestFileChangesAreRefusedOrWorkAsWithoutTheFirewall(t *testing.T) {
 	refusals := 0
 	for seed := range uint64(80) {

@@ -26,15 +26,15 @@ type Firewall struct {
 	isConfined bool   // The command was prepared by package confine.
 
 	mu       sync.Mutex // guards the fields below
-	started  birth      // separates the command's processes from earlier ones; set by Start and DisownLeftovers
+	started  birth      // the start time that separates the command's processes from earlier processes
 	keeper   int        // the process that DisownLeftovers has exempted, or 0
 	monitor  *writes.Monitor
 	inodes   set // The command has used the sockets with these inodes.
-	standIns set // The sockets with these inodes are bound to standInAddress.
+	standIns set // the inodes of real sockets that the overlay has opened in place of simulated sockets
 	paths    set // the paths of the Unix sockets that the command has created
 	refused  []string
 	natives  set                    // the threads that are known to belong to this command, not to an earlier one
-	seized   set                    // the threads that restartCalls has seen
+	seized   set                    // the threads that restartCalls has considered for ptrace
 	sources  map[identity]string    // the paths of the sources of bind mounts; nil before the first mount
 	dumpable map[birth]dumpableFlag // what processes have set with PR_SET_DUMPABLE
 }

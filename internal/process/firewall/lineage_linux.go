@@ -100,9 +100,10 @@ func (c call) isInChild() bool {
 	return c.status("Tgid") != thisProcess().pid
 }
 
-// isFromEarlierCommand reports whether the caller descends from an earlier command. Commands reuse seccomp filters, so
-// the calls of such a process reach the firewall of the current command. f.natives caches the threads that are not left
-// over, and the descendants of the process f.keeper never are; see DisownLeftovers.
+// isFromEarlierCommand reports whether the caller is left over from an earlier command. Commands reuse seccomp filters,
+// so the calls of such a process reach the firewall of the current command. f.natives caches the threads that are known
+// to belong to the current command. The process f.keeper and its descendants never count as left over; see
+// DisownLeftovers.
 func (f *Firewall) isFromEarlierCommand(c call) bool {
 	thread := strconv.Itoa(int(c.pid))
 	if f.natives[thread] {

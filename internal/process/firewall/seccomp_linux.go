@@ -45,7 +45,7 @@ const (
 // A listener is the descriptor on which the kernel reports the calls that a filter has suspended.
 type listener uintptr
 
-// installFilter puts the calling thread under the filter.
+// installFilter puts the calling thread under a seccomp filter that suspends the set of system calls s.
 func installFilter(s scope) (listener, error) {
 	if abi.arch == 0 {
 		return 0, fmt.Errorf("%s is not supported", runtime.GOARCH)

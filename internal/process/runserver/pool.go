@@ -33,7 +33,7 @@ type Pool struct {
 // It is equal for requests that one server can serve.
 type startKey struct {
 	binary     string
-	start      string        // Request.Start
+	start      string        // Request.Start, which is equal for requests whose initialization is the same
 	clockShift time.Duration // Request.ClockShift, or 0 if the start does not use the clock
 	blocks     int           // Request.Blocks, the size of the coverage data
 }
@@ -80,8 +80,9 @@ func (p *Pool) Serve(ctx context.Context, r Request) (response Response, _ error
 	case err != nil && (!obstructed || !s.cleanUp()):
 		p.discard(ctx, s, r.Test, func(h *history) { h.obstacle = cmp.Or(h.obstacle, err.Error()) })
 	default:
-		// After ObstacleRank, only this run needs a new process: it gives a priority to a goroutine of the start. After
-		// any other obstacle, all runs of the test do. The server remains for the other tests.
+		// ObstacleRank means that the run's schedule gives a priority to a goroutine of the initialization, so only
+		// this run needs a new process. After any other obstacle, all runs of the test need one. The server remains for
+		// the other tests.
 		if obstructed && !errors.Is(err, obstacleError(shm.ObstacleRank)) {
 			p.Exclude(r.Test, err.Error())
 		}

@@ -16,7 +16,7 @@ import (
 type Options struct {
 	// CommonStart gives the start the seed 0. The seed of the run then applies from the first test on.
 	CommonStart bool
-	// Preempts lets the goroutines of the start take turns at points that follow from its seed.
+	// Preempts lets the goroutines of the start take turns at points that follow from the start's seed.
 	Preempts bool
 	// Variable replaces an environment variable of the same name and length when the first test begins. It has at most
 	// shm.MaxLateVariable bytes.

@@ -58,7 +58,7 @@ func (s *server) start(ctx context.Context, r Request) (err error) {
 		return err
 	}
 	shared := s.memory.Value
-	// The start has no delays: none is given in a list (Given), and none is drawn from a seed.
+	// The code before the first test gets no delays: none is given in a list (Given), and none is drawn from a seed.
 	shared.Given, shared.DelaySeed, shared.Server.Enabled = 0, 0, 1
 	copy(shared.Server.Marker[:], rand.Text())
 	s.wall.Watch(r.Writes)
@@ -84,7 +84,7 @@ func (s *server) spawn(command *exec.Cmd) (err error) {
 	command.Stdout, command.Stderr, command.ExtraFiles = output, output, append(command.ExtraFiles, requests)
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	s.command = command
-	if firewall.Check() != nil { // On this system, unserved runs have no firewall either.
+	if firewall.Check() != nil { // On this system, runs without a run server have no firewall either.
 		return command.Start()
 	}
 	return s.wall.Start(command)
@@ -173,7 +173,8 @@ func (s *server) usage(server int) group.Usage {
 // cleanUp removes what is left of a run that has hit an obstacle. It reports whether the server can make another run.
 func (s *server) cleanUp() (ok bool) {
 	// An obstacle is something that a run server cannot do. With ObstacleRank, the schedule gives a priority to a
-	// goroutine of the start. The run then ends before its test begins, and so leaves nothing behind.
+	// goroutine that was started before the first test. The run then ends before its test begins, and so leaves nothing
+	// behind.
 	if s.memory.Value.Start.Obstacle != shm.ObstacleRank {
 		// KillMarked kills the descendants that have left the process group, and finds them by this variable.
 		group.KillMarked(s.command, "TMPDIR="+s.folder)

@@ -40,7 +40,8 @@ func (b *Binaries) Open(binary string) (*Log, error) {
 		if err == nil {
 			l.files = append(l.files, &reportFile{File: file, library: library})
 		}
-		if err == nil && !portable.On { // A portable build cannot reach a removed file through /proc.
+		// In the portable mode, for macOS and Windows, a removed file cannot be reached through /proc.
+		if err == nil && !portable.On {
 			err = os.Remove(file.Name())
 		}
 		if err != nil {

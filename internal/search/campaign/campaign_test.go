@@ -259,6 +259,7 @@ func TestAScenarioEndsWhenItsRunsHaveNothingNew(t *testing.T) {
 		Scenarios: []explore.Scenario{scenario("dull", "a"), scenario("rich", "a", "a", "a", "b", "a", "a", "c")},
 		Seeds:     1000, Parallel: 1, TwinEvery: -1, // -1: no seed is run twice to check determinism
 	}
+	// A Quiet stops choosing a scenario once 3 of its runs in a row have reached no new state.
 	quiet := campaign.NewQuiet(search.Scenarios, 3)
 	done := false
 	search.Choose, search.Each = quiet.Choose, func(ran explore.Ran) { done = quiet.RecordRun(ran) }

@@ -19,7 +19,7 @@ type Result struct {
 	// Unreadable has an error for each kept failure file that could not be replayed. Its failure may still exist,
 	// so the campaign has failed.
 	Unreadable []error
-	Replays    account.Account // the runs that were tried near the replays of kept failure files
+	Replays    account.Account // the runs with similar schedules that were tried after a stored failure was replayed
 }
 
 // reports returns the reports of all scenarios.

@@ -24,7 +24,8 @@ type Watch struct {
 	begun    time.Time
 	printed  time.Time // when the last line was printed
 
-	// required has the states that the scenarios must reach, and reached has the named states that runs have reached.
+	// required has the coverage states that the scenarios must reach, and reached has the ones among them that runs
+	// have reached.
 	required, reached map[state]bool
 	failures          findings.ByCause[struct{}]
 	runs              int

@@ -117,8 +117,9 @@ func (s *demoRun) fault(ctx context.Context, f Fault) error {
 	return nil
 }
 
-// buildMutated builds the player for one fault. If the mutant can be switched on at run time, the same program also
-// serves as the real code, which saves a build. The demo of all faults still builds the untouched source.
+// buildMutated builds the player for one fault. If the mutant can be switched on at run time, the same program with the
+// mutant switched off also serves for the control run, which saves a build. A demo of several faults still builds the
+// untouched source for that run.
 func (s *demoRun) buildMutated(ctx context.Context, f Fault, overlay string) (player, error) {
 	if s.shared == nil && f.buildFlags() == nil {
 		switched, err := s.buildShared(ctx, []Fault{f}, s.scratch)

@@ -33,8 +33,8 @@ type SearchRequest struct {
 type Message struct {
 	Search *Search `json:",omitempty"`
 	Shrink *Shrink `json:",omitempty"`
-	Report string  `json:",omitempty"` // for people; the files of the request are written
-	Missed string  `json:",omitempty"` // for people: why the search did not find the failure
+	Report string  `json:",omitempty"` // the readable report; sent once File and Page of the request are written
+	Missed string  `json:",omitempty"` // a readable reason why the search did not find the failure
 	Run    *Run    `json:",omitempty"`
 }
 
@@ -67,7 +67,7 @@ type player struct {
 	env  []string
 }
 
-// ask runs the player in a new process, and calls each with its messages.
+// ask runs the player in a new process, and passes every message that it prints to the function each.
 func (p player) ask(ctx context.Context, request Request, each func(Message)) error {
 	argument, err := json.Marshal(request)
 	if err != nil {

@@ -17,8 +17,8 @@ var primitives = []string{
 	"runtime.", "sync.", "sync/", "internal/", "syscall.", "time.", "context.", "net.", "os.(*File).",
 }
 
-// LibrarySite is like CallSite, but returns the innermost line of the standard library that also exists without the
-// overlay.
+// LibrarySite returns the innermost line of the standard library on a stack that is neither in one of the primitives
+// nor in a file that the overlay adds. operation is the function that this line has called, if any.
 func (p Package) LibrarySite(stack []overlay.Frame) (operation string, at overlay.Frame) {
 	for _, frame := range stack {
 		name, ok := Below(p.Library, frame.File)
@@ -37,7 +37,8 @@ func (p Package) LibrarySite(stack []overlay.Frame) (operation string, at overla
 	return "", overlay.Frame{}
 }
 
-// Site returns the CallSite of a stack or, if the stack has only frames of the standard library, its LibrarySite.
+// Site returns the CallSite of a stack, which is its innermost line outside the standard library. If the stack has no
+// such line, Site returns its LibrarySite.
 func (p Package) Site(stack []overlay.Frame) (operation string, at overlay.Frame) {
 	if operation, at = p.CallSite(stack); at.File != "" {
 		return operation, at

@@ -195,7 +195,8 @@ func NoDebugInfo(t overlay.Toolchain) []string {
 }
 
 // Build compiles the tests into a folder, unless their binary was restored from the cache of binaries. If the tests do
-// not build, Problem says why. The error means that ctx has ended.
+// not build, Problem says why. An error means that ctx has ended, or that the overlay does not compile with this
+// release of Go.
 func (p *Package) Build(
 	ctx context.Context, o overlay.Overlay, folder string, flags []string, batch *binaries.Batch,
 ) error {

@@ -24,7 +24,7 @@ func TestALibraryFromBeforeTheLastReleaseIsRefused(t *testing.T) {
 		{"sim/ops", version(before) + `, "Replace": {"Path": "../windtunnel"}`, nil},
 		{"sim/ops", version(after) + `, "Replace": {` + version(before) + `}`, errOldLibrary},
 		{"internal/program", version("v0.0.0") + `, "Replace": {"Path": "../windtunnel"}`, errOldLibrary},
-		{"core/rpc", version(before), nil}, // a service that does not talk to the command
+		{"core/rpc", version(before), nil}, // This package does not talk to the windtunnel command.
 	} {
 		var p listedPackage
 		listed := fmt.Sprintf(`{"ImportPath": "%s/%s", "Module": {"Path": %[1]q, %[3]s}}`, ownModule, c.path, c.module)

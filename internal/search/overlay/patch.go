@@ -99,8 +99,8 @@ func parseHeader(words []string) (edit, error) {
 	return e, nil
 }
 
-// release returns the number of a release of Go 1: 26 for go1.26.8 and go1.26rc1. A version without a number, as that
-// of a toolchain built from source, counts as later than all others.
+// release returns the number of a release of Go 1: 26 for go1.26.8 and go1.26rc1. A version without a number, which a
+// toolchain built from source may have, counts as later than all others.
 func release(version string) int {
 	_, rest, _ := strings.Cut(version, "go1.")
 	digits := len(rest) - len(strings.TrimLeft(rest, "0123456789"))

@@ -17,7 +17,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
-const sharedRunFile = 3 // the descriptor of the shm.Run in the test's process
+const sharedRunFile = 3 // the descriptor of the shm.Run, the memory that the test's process shares with this one
 
 // newMemory returns the file for a shm.Run.
 func newMemory() (memory *os.File, release func(), err error) {
@@ -39,8 +39,8 @@ func passMemory(command *exec.Cmd, memory *os.File) string {
 	return strconv.Itoa(sharedRunFile)
 }
 
-// checkSockets returns an error if the run's real sockets cannot be kept from real servers. r.Outside allows the run to
-// reach them, and portable.On means that this is the search for macOS and Windows.
+// checkSockets returns an error if the run uses real sockets, and they cannot be prevented from reaching real servers.
+// r.Outside allows the run to reach these servers, and portable.On means that this is the search for macOS and Windows.
 func (r Run) checkSockets() error {
 	switch {
 	case !r.RealSockets || r.Outside:

@@ -10,7 +10,7 @@ import (
 
 // RedrawDelays changes the schedule of a running process: from now on, its delays are drawn from the run's DelaySeed
 // and Strategy, and the delays that it was given are dropped. test is the command that was passed to Run.Prepare. The
-// process must be paused meanwhile, as a node is between two windows of virtual time.
+// process must be paused meanwhile, as a node is while it waits for the host to let it run again.
 func (r Run) RedrawDelays(test *exec.Cmd) error {
 	var s *shm.Schedule // the schedule is at the start of the shared memory
 	// Given is the number of given delays. The fields of Strategy say how often each kind of delay is drawn.

@@ -16,7 +16,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
-// zoneOf puts a folder in a zone, which says whether a run may change its files. In ZoneClosed, writes are refused.
+// zoneOf assigns a folder to a zone. A zone says what a run may do with the files in a folder: in ZoneClosed, writes
+// are refused. ZoneHome marks the run's private home folder.
 func zoneOf(zone shm.Zone, folder string) shm.Zones {
 	return shm.Zones(string(zone) + folder + string(shm.ZoneEnd))
 }

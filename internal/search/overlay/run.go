@@ -31,8 +31,8 @@ import (
 type Delay struct {
 	Goroutine uint32 // an ID, stable across runs in which its ancestors started the same goroutines before it
 	Point     uint32 // the number of the goroutine's synchronisation operation, from 1
-	// Kind is the goroutine's rank if Point is 0, from 1 to MaxRank: it runs only while no goroutine with a lower rank,
-	// or without any, can run.
+	// Kind says how long the delay lasts. If Point is 0, Kind is instead the goroutine's rank, from 1 to MaxRank. The
+	// goroutine then runs only while no goroutine with a lower rank, or without a rank, can run.
 	Kind Kind
 }
 
@@ -47,9 +47,10 @@ const (
 	// MaxLongStall is like MinStall, for up to 1.28 s. No seed draws a stall above MaxStall. Except on a node, the time
 	// of such a stall passes even if no timer fires.
 	MaxLongStall Kind = MaxStall + shm.LongStalls
-	// Deadline lasts until the earliest timer fires that concerns the goroutine and is due in 5 ms to 10 minutes: one
-	// that it or one of its three nearest ancestors has set, has selected on, or has consulted through a context. It
-	// does not take place without such a timer, on a node, or for a second time in a run.
+	// Deadline lasts until a timer fires: the earliest timer that concerns the goroutine and is due in 5 ms to 10
+	// minutes. A timer concerns a goroutine if the goroutine or one of its three nearest ancestors has set it, has
+	// selected on it, or has consulted it through a context. The delay does not take place without such a timer, on a
+	// node, or for a second time in a run.
 	Deadline Kind = shm.Deadline
 )
 
@@ -186,8 +187,8 @@ type Result struct {
 	Sought        []int
 	DockerCommand bool // the test has tried to run the command docker, docker-compose or podman
 	UsesEthernet  bool // a socket has had the address of the simulated eth0
-	// Visits has the first points in the code of Run.Module, and which goroutine has woken which. Its type is internal
-	// to the windtunnel command, and may change.
+	// Visits has the first points that goroutines have passed in the code of Run.Module, and which goroutine has woken
+	// which. Its type is internal to the windtunnel command, and may change.
 	Visits []shm.Visit
 	// Operations is what the goroutines did around the first delay and at the end, in the order in which it took place.
 	// Stacks has the Function and Stack for each stack number in Operations. Both are internal, like Visits.

@@ -15,7 +15,8 @@ import (
 )
 
 // seeds returns the seed for the initialization of the binary (shm.Schedule.Seed), and the seed that takes over when
-// the test begins (LateSeed). One of them is 0.
+// the test begins (LateSeed). One of them is 0. With Sharing.CommonStart, runs with different seeds share one
+// initialization, so the run's seed applies only from the beginning of the test.
 func (r Run) seeds() (start, late uint64) {
 	if r.Sharing.CommonStart {
 		return 0, r.Seed
@@ -100,7 +101,7 @@ func (r Run) runOnServer(ctx context.Context) (result Result, _ error) {
 		},
 		Writes: r.Writes,
 		Write: func(memory *os.File) error {
-			endAtRefusal = r.watchRefusal(memory)
+			endAtRefusal = r.watchRefusal(memory) // cuts the result off if a write of the test is refused
 			return r.share(memory)
 		},
 		Read: func(memory *os.File) (err error) {

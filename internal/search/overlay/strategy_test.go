@@ -38,6 +38,7 @@ func TestStrategiesFitTheLengthOfATest(t *testing.T) {
 	}
 }
 
+// A stall is a delay of a fixed virtual length. The kinds from MinStall to MaxLongStall stand for these lengths.
 func TestEachStallIsTwiceAsLongAsTheOneBefore(t *testing.T) {
 	for kind, want := range map[Kind]time.Duration{
 		MinStall - 1: 0, MinStall: 78125 * time.Nanosecond, MinStall + 1: 156250 * time.Nanosecond,

@@ -21,7 +21,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// permissiveTap grants every request of the test to the host, and so lets every run begin.
+// permissiveTap is a tap, a hook that intercepts the test's requests to the host. It grants every request, and so lets
+// every run begin.
 type permissiveTap struct{ nodes.Tap }
 
 func (permissiveTap) Serve(_ *eventqueue.Queue, _ control.Request, respond func(control.Reply)) bool {
@@ -143,6 +144,7 @@ func TestAnUnrepeatableRandomFailureIsReportedAsInconclusive(t *testing.T) {
 	g := searchOf("a,a")
 	g.confirmed["known"] = explore.Found{}
 	c := clusterOf(g)
+	// A screener is the tap for runs in random orders.
 	c.tap, c.ordering = &screener{reusedCluster: c}, journey.RandomGroups
 	for _, j := range []control.Judgement{{Equal: true}, {Key: "known"}, {Key: "new"}} {
 		c.ask(control.BeginOrder, control.Judgement{})

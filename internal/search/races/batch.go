@@ -52,8 +52,9 @@ func newGroupSearch(g journey.Group, t run.Test, settings journey.Settings) *gro
 }
 
 // isTrusted reports whether the results so far are valid. They are not if the search is Tainted: it has seen something
-// that may come from the reuse of its cluster. A counter in the service's memory looks random within a reused cluster,
-// so each column that has looked random must be in random, the columns that new clusters have confirmed as random.
+// that may come from the reuse of its cluster. Also, a counter in the service's memory looks random within a reused
+// cluster. So each database column that has looked random (g.Random) must be in the argument random, which lists the
+// columns that new clusters have confirmed as random.
 func (g *groupSearch) isTrusted(random []string) bool {
 	return g.isolation == alone || !g.Tainted && isSubset(g.Random, random)
 }

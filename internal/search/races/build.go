@@ -66,8 +66,8 @@ func (s *suite) Build(ctx context.Context, b *search.Build) error {
 		if err := s.whyUnusable(j, err); err != nil {
 			return err
 		}
-		// s.unjudged has the problems that the driver has reported. Under the ID of a journey's first step, it has a
-		// pattern of --ignore that matches nothing.
+		// s.unjudged has the problems that the driver, the program that sends the requests, has reported. Under the ID
+		// of a journey's first step, it has a pattern of --ignore that matches nothing.
 		if pattern := s.unjudged[j.Steps[0].ID]; pattern != "" {
 			return fmt.Errorf("--ignore %s %w; keys of Redis begin with %q, and steps with %q", pattern, ErrNoSuchData,
 				journey.RedisPrefix, journey.StepPrefix)
@@ -322,7 +322,7 @@ func (s *suite) observe(ctx context.Context, b *search.Build, j journey.Journey)
 	default:
 		return nil, fmt.Errorf("it ends early:\n%s", gotest.LastLines(string(r.Output), 10))
 	}
-	// The recorded traffic lacks the driver's query for a mark.
+	// The driver queries the database for each mark. If the last such query is missing, the traffic was cut off.
 	if until <= marks[len(marks)-2].At && !s.spec.HasSQLite() {
 		return nil, errors.New("it has more than 64 MiB of database traffic: split it into workflows")
 	}

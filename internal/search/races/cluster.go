@@ -27,8 +27,8 @@ type reusedCluster struct {
 	members  batch            // the groups of this cluster, in the order in which they run
 	current  int              // the index of the latest member (a group of this cluster) that has begun
 	until    time.Time        // the real time after which no further group begins
-	ordering journey.Ordering // ordering the driver, the test that sends the requests, orders them
-	tap      nodes.Tap        // decides what the driver runs
+	ordering journey.Ordering // who decides the order of the statements: the host, or random delays
+	tap      nodes.Tap        // tells the driver, the test that sends the requests, what to run
 }
 
 func (e *enumerator) newCluster(b batch, how journey.Ordering) *reusedCluster {
@@ -84,7 +84,8 @@ func (c *reusedCluster) Start(ctx context.Context, _ run.Test, p overlay.Run, o 
 }
 
 // sequence returns the members in the form that package sequencer runs. Each member continues while its results are
-// trusted, and while it has orders and time left in this round (see enumerator).
+// valid, and while it has orders and time left in this round. The enumerator gives every group some orders in each
+// round.
 func (c *reusedCluster) sequence() (groups []sequencer.Group) {
 	for i, g := range c.members {
 		var began time.Time

@@ -18,8 +18,8 @@ import (
 // orders even if its share of the time is used up.
 const firstRound, laterRounds, shortRound = 24, 150, 6
 
-// hasOrders reports whether the orders of a group are enumerated. Otherwise the group has only random runs. Retries
-// reports a group that repeats one step under faults.
+// hasOrders reports whether the orders of a group are enumerated. Otherwise the group has only random runs. That is the
+// case if the service makes writes that cannot be observed, or if the group repeats one step under faults (Retries).
 func (s *suite) hasOrders(g journey.Group) bool {
 	return s.spec.Settings.Orders > 0 && !s.hasUnseenWrites && !g.Retries()
 }
@@ -55,13 +55,13 @@ func (s *suite) Enumerate(ctx context.Context, tests []run.Test, config search.E
 		e.maxRuns = laterRounds
 	}
 	e.noteSessionLocks()
-	// Screening gives the groups whose orders have all run their random runs.
+	// Screening makes the random runs of each group whose orders have all been run.
 	e.runBatches(ctx, e.needsScreening, e.screen)
 }
 
-// noteSessionLocks finds the groups whose requests overlap only if they come from two browsers, as they do in the
-// group's twin. That shows that the service locks the session but has enough workers, so the random runs of these
-// groups count.
+// noteSessionLocks finds the groups whose requests overlap only if they come from two browsers. A group's twin is
+// another group that sends the same requests from two browsers. If only the twin's requests overlap, the service locks
+// the session but has enough workers, so the random runs of the group count.
 func (e *enumerator) noteSessionLocks() {
 	for _, g := range e.searches {
 		hasMet := func(twin *groupSearch) bool { return twin.group.IsTwinOf(g.group) && twin.Distinct() > 0 }
@@ -92,10 +92,11 @@ func (e *enumerator) runBatches(
 // runOrders starts one cluster, and runs the orders of the first groups of a batch in it. It returns the groups that
 // still need a cluster.
 func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
-	c := e.newCluster(b, journey.ManyGroups)
-	if b[0].isolation == alone { // the group has a cluster of its own
+	c := e.newCluster(b, journey.ManyGroups) // one cluster runs the orders of several groups in turn
+	if b[0].isolation == alone {             // the group has a cluster of its own
 		c.ordering = journey.ManyOrders
 	}
+	// The tap is a hook in the cluster. Its sequencer decides which group and which order run next.
 	c.tap = e.newSequencer(c.mayBeginGroup, c.sequence()...)
 	r, err := c.run(ctx, run.Options{})
 	if err != nil {
@@ -130,6 +131,7 @@ func (e *enumerator) runOrders(ctx context.Context, b batch) (rest batch) {
 func (e *enumerator) ordersOf(g *groupSearch) search.Orders {
 	return search.Orders{
 		Count: g.Distinct(), All: g.whyIncomplete() == "", Bound: string(g.whyIncomplete()), Suspected: g.suspected,
+		// NeverMet says that the requests never overlapped, because the service handles one request at a time.
 		NeverMet: g.WhyIncomplete() == orders.Sequential && e.serializedStep != "" && !g.locksSession,
 		RunsLeft: g.runsLeft(e.Seeds),
 	}

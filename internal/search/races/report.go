@@ -51,7 +51,7 @@ func (s *suite) Describe(f *explain.Finding) error {
 	if f.File == "" || g.Retries() { // curl cannot inject a fault.
 		return nil
 	}
-	path := findings.Beside(f.File, ".sh")
+	path := findings.Beside(f.File, ".sh") // the path of the failure file, with this extension
 	text := script.Curl(g.Title(), v)
 	if err := outfile.Write(path, []byte(text)); err != nil {
 		return err
@@ -63,9 +63,9 @@ func (s *suite) Describe(f *explain.Finding) error {
 	return outfile.WriteWith(findings.Beside(f.File, ".html"), racepage.New(*f, script, v).Write)
 }
 
-// priorityOf returns the value for explain.Finding.Rank; reports list lower values first. The verdict's rank is
-// doubled, so that odd values can lie between two ranks. Wrong data that is only in session and log tables comes after
-// server errors.
+// priorityOf returns the value for explain.Finding.Rank; reports list lower values first. A verdict's rank is the kind
+// of its finding, numbered by seriousness. The rank is doubled, so that odd values can lie between two ranks. Wrong
+// data that is only in session and log tables comes after server errors.
 func (s *suite) priorityOf(v journey.Verdict) int {
 	if v.Rank == journey.WrongData && isSubset(tablesOf(v.Places), s.incidentalTables) {
 		return 2*int(journey.NoRecovery) + 1 // after NoRecovery, the next rank after ServerError

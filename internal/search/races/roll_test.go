@@ -66,8 +66,8 @@ func TestPlannedGroupsAreSearchedUnderExploredOrNotSearched(t *testing.T) {
 			for second := first; second < writers; second++ {
 				name := fmt.Sprintf("s%d,s%d", first, second)
 				planned = append(planned, name)
-				// A pair's twin sends the second request from a second browser. A pair that is left out has no twin,
-				// unless only the twin is selected.
+				// Each pair has a variant, ":browser", that sends the second request from a second browser. If the pair
+				// is not sent, the variant is not planned, unless only the variant is selected.
 				if hasLogin && (isSent[name] || !selected([]string{name})[name]) {
 					planned = append(planned, name+":browser")
 				}

@@ -45,8 +45,8 @@ type suite struct {
 	serializedStep     string
 	servesConcurrently bool   // the service has handled a request while another one was waiting for the database
 	caveat             string // what a passing verdict must add, or ""; set by Summarize
-	// hasUnseenWrites says that the service changes its file of SQLite without announcing the statements, so that they
-	// cannot be put in order.
+	// hasUnseenWrites says that the service changes its SQLite file without announcing the statements to the host, so
+	// the statements cannot be ordered.
 	hasUnseenWrites  bool
 	isGo             bool            // the service is a Go package
 	skipsLocked      bool            // the service has sent a statement with SKIP LOCKED
@@ -63,7 +63,7 @@ type suite struct {
 	varyingColumns []string                   // the columns in which serial runs of new clusters have differed
 	missing        missingHosts               // hosts without a stand-in that the service has tried to reach
 	failedFiles    []fs.PathError             // what the programs could not open while the latest journey was sent once
-	recorded       account.Account            // what any cluster left unchecked; search.Engine sees only random runs
+	recorded       account.Account            // what all runs left unchecked; search.Engine sees only random runs
 }
 
 // New returns the suite for the arguments of windtunnel races.

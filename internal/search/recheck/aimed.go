@@ -53,11 +53,11 @@ func (d demand) runs() int { return d.aimed + d.fresh }
 // runs, there are searchesAgain times N fresh runs.
 const searchesAgain = 3
 
-// demand returns how many aimed runs and how many fresh (ordinary) runs must pass. The confidence is computed from
-// aimed runs if that at least halves the total. Once enough fresh runs have passed, it is computed from the fresh runs,
-// which cover more of the code.
+// demand returns how many aimed runs and how many fresh (ordinary) runs must pass, given the runs that were observed so
+// far. The confidence that the bug is fixed is computed from aimed runs if that at least halves the total. Once enough
+// fresh runs have passed, it is computed from the fresh runs, which cover more of the code.
 func (o observed) demand() demand {
-	d := demand{aimed: o.aimed.Runs, fresh: unratedRuns}
+	d := demand{aimed: o.aimed.Runs, fresh: unratedRuns} // unratedRuns applies if the failure's rate is not known.
 	if !o.before.IsKnown() {
 		return d
 	}
@@ -65,6 +65,7 @@ func (o observed) demand() demand {
 	if !o.aimed.Before.IsKnown() {
 		return d
 	}
+	// minRound is the number of runs of the shortest search.
 	aimed := demand{o.needed(o.aimed.Before), max(minRound, searchesAgain*o.before.Runs/o.before.Failed), true}
 	if aimed.runs() <= d.fresh/2 && o.freshRuns() < d.fresh {
 		return aimed

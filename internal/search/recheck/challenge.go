@@ -20,9 +20,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// longDelayResult is the result of a challenge: the runs that try to break a fix with long delays. In Outlasted, Needed
-// is the shortest delay that has brought the failure back, or 0. Broken says that the fix does not work, and Other
-// describes a run with another failure that may be the same bug.
+// longDelayResult is the result of a challenge: the runs that try to break a fix with long delays. In the embedded
+// Outlasted, Needed is the shortest delay that has brought the failure back, or 0. Broken says that the fix does not
+// work, and Other describes a run with another failure that may be the same bug.
 type longDelayResult struct {
 	provoke.Outlasted
 	account account.Account // how the runs have ended; a failure is set aside unless it breaks the fix

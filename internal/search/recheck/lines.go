@@ -25,7 +25,7 @@ type tracker struct {
 	fault     bool // Go itself has noticed the failure, such as a data race, so a fix may remove its line.
 	// copies tells a check from identical lines in its function.
 	copies map[settings.Line]settings.Copies
-	hashes []string       // see evidence.CheckHashes; none for a fault, and in files of earlier versions
+	hashes []string       // of the checks' code, to detect edits; none for a fault, or in files of earlier versions
 	aims   []settings.Aim // the stacks of the failure's delays, which give the callers of the racing lines
 	// replacement is the line that the user has named in place of the checks that were removed or changed. locate
 	// adds its function and text.

@@ -127,6 +127,7 @@ func TestABranchThatAFixAvoidsIsReportedButIsNoCaveat(t *testing.T) {
 	lines := tracker{lines: []settings.Line{racing}}
 	require.Len(t, lines.locate(module), 2)
 
+	// Each bool says whether runs have reached a line: first the racing line, then the start of its function.
 	called, uncalled := []bool{false, true}, []bool{false, false}
 	require.True(t, lines.caveats(called).None())
 	require.Equal(t, "`if x := f(); x {` in a.go", lines.avoidedBranches(called).NotReached[0].What)

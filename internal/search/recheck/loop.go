@@ -68,7 +68,8 @@ func openLoop(ctx context.Context, s *session) (subject, error) {
 
 func (l *loopedTest) close() {}
 
-// replay returns an empty answer, because a loop records no schedule.
+// replay returns an empty Answer, because a loop records no schedule. An Answer is what some runs show about whether
+// the code still has the recorded failure.
 func (l *loopedTest) replay(context.Context, findings.Kept) Answer { return Answer{} }
 
 func (l *loopedTest) search(ctx context.Context, r round) Answer {
@@ -138,7 +139,9 @@ func (l *loopedTest) measureUnfixed(ctx context.Context, limit time.Duration) (_
 	if old.Package.Binary, ok = l.record.KeptBinary(); !ok {
 		return settings.Rate{}, "the rate of a loop depends on the machine, and the binary that has failed is not here"
 	}
-	isWanted := func(e loop.Ended) bool { // Failure may name a line that only logs, because the source has changed.
+	// The source has changed since this binary was built, so e.Failure may name a line that only logs. The output is
+	// therefore searched for the recorded failure, too.
+	isWanted := func(e loop.Ended) bool {
 		recorded := *verdict.CauseOf(l.session.File)
 		return resembles(old.Package, recorded, *e.Failure) || verdict.Logged([]byte(e.Output), recorded.Key)
 	}

@@ -46,12 +46,14 @@ type Question struct {
 	waits   *waitJudge // nil unless a fix is judged
 }
 
-// subject is a test that has been built.
+// subject is a test that has been built: either an ordinary Go test or a simulation, which is a test of package
+// simtest.
 type subject interface {
 	// replay runs a failure file, and similar schedules if it passes.
 	replay(ctx context.Context, kept findings.Kept) Answer
 	search(ctx context.Context, r round) Answer
-	// reached reports for each watched line whether a run has reached it.
+	// reached reports, for each source line that is watched because it takes part in the failure, whether a run has
+	// reached it.
 	reached() []bool
 	close()
 }
@@ -123,7 +125,9 @@ func (q Question) Ask(ctx context.Context, scratch string) Answer {
 		r.limit = q.For
 	}
 	a = a.plus(s.search(ctx, r))
-	if a.Failed > 0 { // Count the failures of nearby schedules as failed runs: the caveats name what else fails.
+	// Some runs have had another failure. Schedules that failed although they resemble a passing replay (NearReplay)
+	// then count as failed, not as doubtful, because the caveats name what else fails.
+	if a.Failed > 0 {
 		a.Account = a.Account.CountAsFailed(account.NearReplay)
 	}
 	return s.withMissingSubtest(ctx, s.withLineCaveats(a))

@@ -59,7 +59,8 @@ type Failure struct {
 	Message string `json:"message,omitempty"`
 }
 
-// observed has all the observations from which the result of a verification is computed.
+// observed has all the observations from which the result of a verification is computed. An Answer says whether some
+// runs have had the recorded failure. The embedded Standard has the confidence that is required to call a bug fixed.
 type observed struct {
 	Standard
 	before         settings.Rate // the failure rate without the fix

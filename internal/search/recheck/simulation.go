@@ -97,6 +97,7 @@ func openSimulation(ctx context.Context, s *session, isCopy bool) (subject, erro
 
 func (m *simulation) close() {}
 
+// replay replays a stored failure file. The Answer says whether the code still has the recorded failure.
 func (m *simulation) replay(ctx context.Context, kept findings.Kept) (a Answer) {
 	checked, err := m.run(ctx, filepath.Dir(kept.Path), "-sim.replay="+kept.Path)
 	switch {

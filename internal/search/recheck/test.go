@@ -39,7 +39,9 @@ func (s *session) searchConfig() search.Config {
 		Accepts: func(f *explore.Failure) bool { return s.isAccepted(*f) },
 		Out:     io.Discard, Err: io.Discard, Warn: warn, Tree: s.tree,
 	}
-	if s.waits != nil { // A fix is being judged, so check for delays that outlast a wait which it has not changed.
+	// A fix is being judged. Check whether a delay outlasts a sleep or a timeout of the test that the fix has left
+	// unchanged.
+	if s.waits != nil {
 		config.OutlastsOldWait = s.outlastsOldWait
 	}
 	return config
@@ -49,6 +51,8 @@ func (s *session) searchConfig() search.Config {
 // failure.
 func openTest(ctx context.Context, s *session) (subject, error) {
 	config := s.searchConfig()
+	// Aimed runs may follow the replay, so the replay tries only a few schedules that are similar to the recorded
+	// schedule.
 	if s.isAimed {
 		config.Similar = similarBeforeAimed
 	}

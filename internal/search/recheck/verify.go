@@ -78,7 +78,7 @@ func (v *Verification) Measure(ctx context.Context, scratch string) error {
 	if s.pkg.Module != "" {
 		v.unfixed = snapshotOf(s.pkg)
 	}
-	// An earlier version of windtunnel wrote the file.
+	// A failure file from an earlier version of windtunnel lacks the text of its source lines, so add that text.
 	if lines := evidence.LinesOf(v.File); len(lines) == 0 || lines[0].Text == "" {
 		found := explore.FileFailure{Key: a.Found.Key, Invariant: a.Found.Invariant}
 		v.File.Config = settings.Config{Lines: evidence.Lines(found, s.module, "")}.AddTo(v.File.Config)

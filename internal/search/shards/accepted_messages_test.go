@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// A candidate is a failure as one shard has reported it. A merge combines the candidates of one cause into a finding.
 func TestAMergeCountsTheMessagesOfAnAcceptedFailureByShard(t *testing.T) {
 	sales := func(summary string, runs int) candidate {
 		return candidate{Failure: Failure{Accepted: "known", Summary: summary, Report: summary, Runs: runs}}
@@ -15,6 +16,8 @@ func TestAMergeCountsTheMessagesOfAnAcceptedFailureByShard(t *testing.T) {
 	require.Regexp(t, `5 runs: 1 sales\n.* 2 runs: 3 sales\n`, m.Findings[0].Report)
 }
 
+// Variant is a hash of the details that identify a failure besides its key. A later version that compares more details
+// appends a further hash.
 func TestAFindingKeepsItsIDWhenAnUpgradeExtendsItsVariantHash(t *testing.T) {
 	cause := func(variant string) Cause { return Cause{Key: "a_test.go:7", Variant: variant} }
 	now := []candidate{{Failure: Failure{Cause: cause("1111aaaa")}}, {Failure: Failure{Cause: cause("2222aaaa")}}}

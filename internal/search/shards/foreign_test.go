@@ -8,6 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// The user's own file has the name of a file that windtunnel writes to its output folder, such as the HTML report
+// (pageFile). Beginning a shard, merging shards and checking coverage must then fail, and leave the file unchanged.
 func TestAFileOfTheUserInTheFolderIsNotReplaced(t *testing.T) {
 	begin := func(folder string) error {
 		_, err := Begin(folder, Search{}, Shard{})

@@ -93,6 +93,7 @@ func (m *Merged) night() triage.Night {
 		if !c.Started.IsZero() && (n.Started.IsZero() || c.Started.Before(n.Started)) {
 			n.Started = c.Started
 		}
+		// LateFeatures counts the coverage that tests have reached only after their first runs.
 		if c.LateFeatures != nil {
 			late += *c.LateFeatures
 			n.LateFeatures = &late

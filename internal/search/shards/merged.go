@@ -144,8 +144,9 @@ func combine(shards []shard, failures []candidate, previous Merged, accepted map
 		case seen[old.ID] != nil:
 		case !old.Status.isGoneOrStale() &&
 			slices.ContainsFunc(failures, func(f candidate) bool { return f.renames(old) }):
-			// The replay of old's file now fails under another key. After an upgrade, old thus has the same key as
-			// another finding. Both stay known until their own files pass.
+			// renames has found that the replay of old's file now fails under another key. That happens when an upgrade
+			// gives old the same key as another finding. Both findings stay known until the replays of their own files
+			// pass.
 			old.Status, old.Seen, old.Runs = Known, nil, 0
 			m.Findings = append(m.Findings, old)
 		default:
@@ -275,6 +276,7 @@ func earlierIDs(failures []candidate, previous []Finding) map[Cause]string {
 		},
 		func(old Finding, f candidate) bool { return f.Cause == old.Cause },
 		func(old Finding, f candidate) bool { return f.Cause.asKnownTo(old.Cause) == old.Cause },
+		// An earlier release may have given the failure the key of the finding.
 		func(old Finding, f candidate) bool { return f.hadKeyOf(old) },
 	} {
 		for _, old := range previous {

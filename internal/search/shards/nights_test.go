@@ -46,6 +46,7 @@ func commitOf(night int) string {
 // sampleRecord returns what one of two shards has covered in a night.
 func sampleRecord(night, index int) Record {
 	late := 400 / (night + 1) // the new coverage late in the search, which falls from night to night
+	// A Call describes one invocation of the command.
 	r := Record{Format: format, FormatRevision: revision, Call: Call{
 		ID: fmt.Sprintf("%d-%d", night, index), Search: Search{"test", "./...", uint64(night)}, Shard: Shard{index, 1},
 		Done: true, Seconds: 3600, CPUSeconds: 13900, LateFeatures: &late,
@@ -82,6 +83,7 @@ func (bug sampleBug) add(t testing.TB, r *Record, folder string) {
 	require.NoError(t, timeline.WritePage(&diagram, story.Story{Outcome: o}, file))
 	// A browser test cannot look into the sandboxed frame of a diagram, so the diagram posts its message to the page.
 	diagram.WriteString(`<script>top.postMessage(document.getElementById("message").textContent, "*")</script>`)
+	// Beside returns the path with another extension.
 	require.NoError(t, os.WriteFile(findings.Beside(path, ".html"), diagram.Bytes(), 0o600))
 	r.Failures = append(r.Failures, Failure{
 		Cause: CauseWithin(bug.test, o.Failure), Scenario: bug.test, Runs: bug.runs, Message: bug.message,

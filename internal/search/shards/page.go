@@ -62,7 +62,7 @@ func (m *Merged) pageFinding(f Finding) triage.Finding {
 		shown.Notes = append(shown.Notes, "accepted: "+f.Reason)
 	}
 	if f.sourcePath != "" && f.Race == nil {
-		// Beside replaces the extension of a failure file.
+		// findings.Beside returns the path of a failure file with another extension.
 		shown.DiagramPath, shown.DiagramName = findings.Beside(f.sourcePath, ".html"), findings.Beside(f.File, ".html")
 	}
 	return shown

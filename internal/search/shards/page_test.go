@@ -28,8 +28,8 @@ func pageText(t *testing.T, folder string) string {
 	return string(text)
 }
 
-// A night is one search with its merge. need.Record returns the folder into which tests write samples, or "".
-// LateFeatures counts the coverage features that a test first showed after its early runs.
+// A night is one nightly search with the merge of its shards. need.Record returns the folder into which tests write
+// samples, or "". LateFeatures counts the new coverage that tests reached only after their early runs.
 func TestTheReportShowsSevenNightlyMerges(t *testing.T) {
 	t.Chdir(t.TempDir())
 	merged, folders := sevenNights(t, "merged")

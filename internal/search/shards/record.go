@@ -21,10 +21,12 @@ import (
 // revision.
 const format = 1
 
-// revision counts the extensions of the format. Revision 2 has added dates, commits, CPU time, novelty, invariants and
-// the history of a folder, revision 3 the rates of earlier nights, revision 4 ranks, revision 5 accounts,
-// revision 6 the steps of a race, revision 7 variants, revision 8 Call.NoGroupSearched, and revision 9 Counts.Orders.
-// A record without a revision is of the first.
+// revision counts the extensions of the format. A record without a revision is of the first.
+//
+// Revision 2 has added dates, commits, CPU time, Call.LateFeatures, invariants and the history of a folder. Revision 3
+// has added the rates of earlier nightly searches, 4 Failure.Rank, 5 Call.Account, and 6 Failure.Race. Revision 7 has
+// added Cause.Variant (a hash of further details of a failure), 8 Call.NoGroupSearched, and 9 Counts.Orders (how many
+// orders of database statements were run).
 const revision = 9
 
 // The paths of the records within a folder. They are in a subfolder, because every .json file at the top is read as a
@@ -106,8 +108,8 @@ type Record struct {
 	Call
 	Failures []Failure `json:"failures,omitempty"`
 	Passed   []string  `json:"passed,omitempty"` // names of files whose failure did not return in their replay
-	Tally    Tally     `json:"tally"`
-	Earlier  Tally     `json:"earlier"` // the sum of earlier calls, or of the merge whose folder this call started in
+	Tally    Tally     `json:"tally"`            // what this call's runs have covered
+	Earlier  Tally     `json:"earlier"`          // the sum of earlier calls, or of the merge that it started from
 
 	// Stale says, by the name of a file, why its replay shows nothing about its failure. It overrides Passed.
 	Stale map[string]string `json:"stale,omitempty"`

@@ -178,7 +178,8 @@ func (r *Recorder) SetNoGroupSearched() {
 	r.update(func(record *Record) { record.NoGroupSearched = true })
 }
 
-// SetNovelty sets Call.LateFeatures, from the runs in which the search has found new coverage features.
+// SetNovelty records how many coverage features, such as call sites and races, the search has found only after its
+// first triage.EarlyRuns runs. novelty.New counts the new features in run 1, runs 2 to 3, runs 4 to 7, and so on.
 func (r *Recorder) SetNovelty(novelty planner.Novelty) {
 	late := 0
 	for _, features := range novelty.New[min(bits.Len(triage.EarlyRuns), len(novelty.New)):] {

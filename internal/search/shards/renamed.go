@@ -26,7 +26,7 @@ func (r *Record) previousKeys(f Failure) (keys []string) {
 	return keys
 }
 
-// hadKeyOf reports whether an earlier version may have given the failure the key of a finding.
+// hadKeyOf reports whether an earlier version may have given the candidate, a failure of a shard, the key of a finding.
 func (c candidate) hadKeyOf(old Finding) bool {
 	return c.Scenario == old.Scenario && slices.Contains(c.previousKeys, old.Cause.Key)
 }

@@ -57,7 +57,7 @@ func writeUnshardedReport(s shard, started time.Time) error {
 }
 
 // previousSingle returns the newest record in a folder: the record of its last search, or of a merge of shards that was
-// copied there. Findings whose file somebody has removed are left out.
+// copied there. Findings whose file has been removed are left out.
 func previousSingle(folder string) (Merged, error) {
 	var (
 		last   Merged

@@ -72,7 +72,7 @@ type FailurePage struct {
 	Test, Kind string
 	Race       Race
 	Report     string // the long form, with the stack
-	Replay     string
+	Replay     string // the command that replays the failure
 }
 
 // Write writes the page.

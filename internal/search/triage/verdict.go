@@ -30,7 +30,7 @@ func (p Page) Verdict() Verdict {
 	idle := add(night.Runs+night.Orders == 0, "there was no run") // Orders counts the runs of windtunnel races
 	add(night.Accepted > 0, plural(night.Accepted, "finding is", "findings are")+" accepted")
 	stale := add(night.Stale > 0, plural(night.Stale, "finding is", "findings are")+" stale, and may still exist")
-	never := p.Count(NeverReached) // counts the properties with this result
+	never := p.Count(NeverReached) // counts the properties, such as assertions and coverage states, with this result
 	unreached := add(never > 0, plural(never, "property was", "properties were")+" never reached")
 	unexplained := add(!failed && night.Accepted == 0 && p.Count(Failed) > 0,
 		plural(p.Count(Failed), "property was", "properties were")+" false in some run")

@@ -52,7 +52,8 @@ func suspectsInDependencies(sources []*source, stack []check.Place) []suspect {
 	return found
 }
 
-// calledNames returns the names of the imported package name that the functions of s call on the way to the event.
+// calledNames returns the identifiers of an imported package that the functions of s call on the way to the event at
+// which the runs differ. name is the name under which s imports that package.
 func (s *source) calledNames(name string, stack []check.Place) map[string]bool {
 	called := map[string]bool{}
 	for f := range s.depths(stack) { // the functions of s that the stack reaches

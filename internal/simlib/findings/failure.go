@@ -65,7 +65,8 @@ func WriteNew(path string, file explore.File) (string, error) {
 	}
 }
 
-// ignoredPages matches the pages and logs beside failure files, whose names end with a hash.
+// ignoredPages is the content of a .gitignore. It matches the HTML pages and logs beside failure files, whose names end
+// with a hash.
 const ignoredPages = `# windtunnel writes these beside its failure files. Commit the .json files and accepted.yaml.
 *-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.html
 *-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.log

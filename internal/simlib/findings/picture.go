@@ -46,7 +46,7 @@ func (p Picture) Write(f Failure) error {
 
 // WritePage writes the HTML page of a failure beside its file, and returns its path.
 func (f Failure) WritePage() (string, error) {
-	page := Picture{Path: Beside(f.Path, ".html")}
+	page := Picture{Path: Beside(f.Path, ".html")} // the failure file's path with the extension .html
 	if err := page.Write(f); err != nil {
 		return "", fmt.Errorf("picture: %w", err)
 	}

@@ -274,6 +274,7 @@ func checked(j explore.Judged, i int) porcupine.Operation {
 
 func TestALongHistoryIsExplainedWithinTheStepBudget(t *testing.T) {
 	need.FineClock(t)
+	// unsortable hides that the model is a register, so that the fast check for registers does not apply.
 	j := judgedWithin(time.Nanosecond, unsortable(model.Register(0)), func(h *check.History) {
 		for i := range 10_000 {
 			write, read := h.Call(0, model.Write[int]{Value: i + 1}), h.Call(1, model.Read{})

@@ -95,6 +95,7 @@ func TestPendingWritesDoNotMultiplyTheWork(t *testing.T) {
 		for _, seen := range []int{2, 150, 101, last} {
 			h.Call(1, model.Read{}).Return(seen)
 		}
+		// unsortable hides that the model is a register, so that the faster check for registers is not used.
 		require.Equal(t, want, check.Linearizable(unsortable(model.Register(0)), h, -1), "the last read is %d", last)
 	}
 }

@@ -26,8 +26,8 @@ import (
 type workload struct {
 	isQueue             bool
 	operations, clients int
-	// The percentages of operations that write, of steps at which a client gives up, of effects that are observed, and
-	// of writes that repeat a value.
+	// The percentages of operations that write, of steps at which a client gives up its operation, of operations for
+	// which the history records the moment of their effect, and of writes that repeat a value.
 	writes, losses, effects, repeats int
 }
 
@@ -155,6 +155,8 @@ func smallHistory(random *rand.Rand, isQueue bool) (workload, explore.Judged) {
 	return w, j
 }
 
+// DecideBySorting checks the history of a register or a queue in O(n log n) steps, without the backtracking search that
+// porcupine makes.
 func TestSortingAgreesWithPorcupine(t *testing.T) {
 	for name, isQueue := range map[string]bool{"register": false, "queue": true} {
 		histories, judged := need.AtFull(2000, 100_000), map[explore.Judgement]int{}

@@ -14,7 +14,7 @@ import (
 // model is a porcupine.Model with a limited budget of trials. A trial is one call of the model's Step.
 type model struct {
 	porcupine.Model
-	trialsLeft    int     // trials left
+	trialsLeft    int     // the remaining budget; negative once the search has given up
 	deadStateCost int     // trials that it costs to remember a state that leads to no order; this bounds the memory
 	sorter        *sorter // if it is not nil, it replaces the search, and each operation that it sorts costs a trial
 
@@ -50,9 +50,9 @@ type finding struct {
 }
 
 // search searches for a linearization, like porcupine does: it places one operation after the other into an order, and
-// backtracks when none can follow. It remembers how far it came: the first end of an operation that no attempt gets
-// past belongs to the operation whose response is unexplained. Operations with an earlier observed effect, or else an
-// earlier response, are tried first.
+// backtracks when none can follow. It remembers the earliest end of an operation that no attempted order gets past:
+// that operation's response is unexplained. Operations with an earlier observed effect, or else an earlier response,
+// are tried first.
 //
 // The operations must be sorted by their calls. Optional operations may be placed or not.
 func (m *model) search(operations []operation) finding {
@@ -207,8 +207,8 @@ func (s *search) placeThenRest(e *entry, after any, placed *pending) bool {
 	return false
 }
 
-// trials returns the operations that may be next and have an end, the most likely first, and the end before
-// which one of them must be placed.
+// trials returns the operations that may be next and have an end, the most likely first. blocked is the earliest end of
+// an unplaced operation, before which one of them must be placed.
 func (s *search) trials(state any) (all []trial, blocked *entry) {
 	e := s.closed.next
 	for ; e != nil && !e.isEnd; e = e.next {

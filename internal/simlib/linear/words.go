@@ -27,7 +27,7 @@ func InputText(op trace.Operation) string {
 // Answered returns the result of an operation as text: "no response", "refused", or the response.
 func Answered(op trace.Operation) string {
 	switch op.Ending {
-	case trace.Open:
+	case trace.Open: // the operation has not ended
 		return "no response"
 	case trace.Refused:
 		return "refused"

@@ -28,7 +28,7 @@ const maxSuspects = 8
 // allocations shows the timers, and which code has run; the source of that code shows which lines read the clock.
 //
 // run calls settle to wait until the other goroutines of its synctest bubble are blocked. isGuess says that the lines
-// are only in packages that have run, and may not have run themselves.
+// may not have run: it is only known that other code of their packages has run.
 func findSuspects(run func(settle func())) (all []string, isGuess bool) {
 	s := suspects{actions: map[string][]string{}, known: map[string]bool{}}
 	for id := range goroutines.All() {
@@ -91,6 +91,7 @@ func (s suspects) addGoroutines() {
 		if natives.OwnerOf(start[0]) == natives.Simulator || start[:1].Has("iter.") || start[:1].Has("runtime.") {
 			continue
 		}
+		// Culprit returns the innermost line of the user's code, or else of a dependency.
 		if line, ok := start.Culprit(); ok {
 			s.add(line, "starts a goroutine"+through(start, line))
 		}

@@ -53,6 +53,7 @@ func (s Story) writeContradictions(b *strings.Builder) (first time.Duration, c c
 				return first, c
 			}
 			cited, op := contradiction(b, judged, part), judged.Operations[part.Broken.Operation]
+			// A run may have several Worlds, each with its own time. Only the times of the first World are compared.
 			if op.Ending == trace.Returned && op.Ended.World == 0 && op.Ended.At < first {
 				first, c = op.Ended.At, cited
 			} else if c.cited == nil {

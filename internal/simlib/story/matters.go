@@ -42,8 +42,9 @@ func (s Story) writeChoicesLeft(b *strings.Builder) {
 	table.write(b)
 }
 
-// mostInformative returns at most maxChoices of the lines, in their order. It prefers the settings and faults before
-// the failure, for up to three quarters of the lines, and then the lines that are nearest in time to the failure.
+// mostInformative returns at most maxChoices of the lines, in their order. It prefers the configuration choices and
+// faults before the failure, for up to three quarters of the lines, and then the lines that are nearest in time to the
+// failure.
 func mostInformative(lines [][]trace.Choice, failedAt time.Duration) [][]trace.Choice {
 	end := len(lines)
 	for end > maxChoices && lines[end-1][0].At > failedAt {
@@ -223,7 +224,8 @@ func (s Story) writeDecisiveMoments(b *strings.Builder) {
 // maxInMoment is the number of choices or events that describe a moment.
 const maxInMoment = 3
 
-// inMoment describes a moment by the remaining choices that were made in it, or else by what happened.
+// inMoment describes a moment, the steps in which the failure became likely, by the remaining choices that were made in
+// it, or else by what happened.
 func (s Story) inMoment(m explore.Moment) string {
 	if m.Step == 1 {
 		return "the start of the run, with its settings and first delays"

@@ -43,6 +43,7 @@ func reduced() story.Story {
 		Without: "stall g1#0/push 7",
 		Failing: trace.Event{ID: 6, At: at(14120), Lane: "g1", Kind: trace.Deliver, Text: "pressure REJECT"},
 	}
+	// Of 20 reruns each, 3 fail if they continue from just before this step, and 20 from just after it.
 	s.Moments = []explore.Moment{{Step: 1180, At: at(14050), Before: 3, After: 20, Of: 20}}
 	return s
 }

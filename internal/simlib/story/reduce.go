@@ -27,8 +27,8 @@ func Reduce(
 	return shrunk.File, s
 }
 
-// maxMoments limits the search for the decisive moments: the steps after which a run becomes much more likely to fail.
-// It matters where runs are slow, as the runs of real programs are.
+// maxMoments limits the time of the search for the decisive moments: the steps after which a run becomes much more
+// likely to fail. It matters where runs are slow, as the runs of real programs are.
 const maxMoments = 2 * time.Minute
 
 // Explain returns the most detailed story of a failure that was replayed and still fails. It verifies the

@@ -13,7 +13,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// Limits of what a story shows of the end of a run, and of its settings.
+// Limits of what a story shows of the end of a run, and of its settings, the configuration values that the run has
+// drawn.
 const (
 	tailEvents = 20
 	tailFaults = 20

@@ -20,7 +20,7 @@ const (
 	minColumns     = 60
 	maxLaneColumns = 22 // width of a lane's name; a lane is the node or task of an event
 	maxRowLines    = 2  // about how many lines an event may take
-	maxDrawn       = 2  // how many settings describeSetup describes one by one
+	maxDrawn       = 2  // how many of the choices before the first step describeSetup describes one by one
 )
 
 // Summary returns the failure and the few events that led to it, in lines of at most the given number of columns (at

@@ -53,6 +53,8 @@ func TestHintsNameOnlyWhatCanCauseTheSymptomInTheTest(t *testing.T) {
 		}
 		return whats
 	}
+	// The symptoms are that two runs with the same seed differ (Divergence), that a goroutine which is not a task has
+	// called the Env (NoTask), and that a task has waited under a deadline of the real clock (RealDeadline).
 	require.Empty(t, hints("TestFits", Divergence))
 	require.Equal(t, []string{"golang.org/x/sync/errgroup.Group", "net/http.TimeoutHandler"},
 		hints("TestDoesNot", NoTask))

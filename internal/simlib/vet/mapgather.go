@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// gather records that all iterations of a range over a map update target with one kind of operation, such as max. It
-// rejects a second kind on the same target, because the result could then depend on the map's order.
+// gather records that all iterations of a range over a map update target with one kind of operation, such as max; way
+// names that kind. It rejects a second kind on the same target, because the result could then depend on the map's
+// order. In the messages of this file, a turn is one iteration.
 func (t *iteration) gather(target ast.Expr, way string) {
 	text := types.ExprString(target)
 	if before, ok := t.gathered[text]; ok && before != way {

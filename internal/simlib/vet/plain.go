@@ -3,7 +3,8 @@ package vet
 import "go/types"
 
 // hasNoReferences reports whether a value of type t contains no reference through which something else could be reached
-// or changed: numbers, strings, booleans, and structs and arrays of them. A time.Time counts as plain.
+// or changed: numbers, strings, booleans, and structs and arrays of them. A time.Time also counts as having no
+// references.
 func hasNoReferences(t types.Type) bool {
 	if named := namedType(t); named != nil && named == types.Unalias(t) && isTime(named) {
 		return true

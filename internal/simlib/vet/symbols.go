@@ -56,7 +56,7 @@ func (v *checker) checkSymbol(id *ast.Ident, stack []ast.Node) {
 	b, banned := v.symbols[name]
 	if !banned && isFunctionOrVariable(obj) && !slices.Contains(allowedSymbols(), name) {
 		b, banned = v.symbols[obj.Pkg().Path()+".*"]
-		if !banned && v.reportsUses {
+		if !banned && v.reportsUses { // reportsUses: report each use of a banned package, too
 			b, banned = importBan(obj.Pkg().Path())
 		}
 	}

@@ -26,7 +26,7 @@ type JobFile struct {
 	HasSequel   bool          // the short workflow "sequel" runs after "wf"
 	HasTwin     bool          // the short workflow "twin" runs beside "wf", on as many cores
 	HasLogin    bool          // the workflow "login" runs first, and provides a token to the others
-	// TwinWaits is the length of a stage without load with which "twin" begins. It needs a ConstantRate.
+	// TwinWaits is the length of a stage without load with which "twin" begins. It requires the Model ConstantRate.
 	TwinWaits time.Duration
 
 	// DrawOtherKeys draws the fields below.

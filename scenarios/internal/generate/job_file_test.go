@@ -49,6 +49,7 @@ func TestJobFilesHaveTheWholeGrammar(t *testing.T) {
 		})
 		// IsShared says that the twin and the main workflow share one load by weights.
 		if file.HasTwin && file.Model == ConstantRate && !file.IsShared {
+			// The twin begins with a stage of this length that has no load.
 			file.TwinWaits = time.Duration(seed%4) * time.Second
 		}
 		file.Thresholds[0].Aborts = file.Thresholds[0].Figure == errorCount && file.Thresholds[0].Operator == ""

@@ -19,6 +19,8 @@ import (
 const Forbidden = "bank"
 
 // target draws the request of a workflow. after names the workflows that run before it, whose values the request uses.
+// drawIf draws a value only if the run has enabled a group of job options, such as queueing or settings (the options of
+// requests). Otherwise it returns the first value.
 func (g *Jobs) target(after []string) load.Target {
 	t := load.Target{
 		Method: "GET", Timeout: time.Second,

@@ -15,8 +15,11 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 )
 
-// serviceEngine sends requests to a Service. Unlike load.Scripted, it measures as the HTTP engines do: each step is a
-// request of its own, and a request ends when the engine gets to read its response.
+// serviceEngine sends requests to a Service, the simulated target of the load. Unlike load.Scripted, it measures as the
+// HTTP engines do: each step is a request of its own, and a request ends when the engine gets to read its response.
+//
+// In an open plan, iterations arrive at a given rate. In a closed plan, each of a fixed set of users runs one iteration
+// after another.
 type serviceEngine struct {
 	service *Service
 	tap     *invariant.Tap // records what is really sent, for the invariants
@@ -33,9 +36,10 @@ type serviceRun struct {
 	crowd *load.Crowd // schedules the users of a closed plan; nil in an open plan
 	draws *gen.Source // the random values of the iterations, such as pauses
 
-	visits              []*visit
-	users               map[uint32]*itinerary.User // of a closed plan
-	provided, isChanged bool                       // Provided was called; the plan has been changed
+	visits []*visit
+	users  map[uint32]*itinerary.User // of a closed plan
+	// The values of Target.Provide have been reported; the plan has been changed.
+	provided, isChanged bool
 }
 
 // visit is an iteration in progress.
@@ -46,7 +50,7 @@ type visit struct {
 	due           core.Instant       // of the next request, or of the response to request
 	request       *invariant.Request // nil unless a request is in flight
 	isFirst       bool               // no request has ended yet
-	takes         time.Duration      // the target's times and the pauses so far
+	takes         time.Duration      // the sum of the target's response times and of the pauses so far
 	draws         gen.Iteration
 }
 
@@ -152,7 +156,8 @@ func (r *serviceRun) begin(turn load.Turn, now core.Instant) {
 	}
 	v := &visit{user: r.users[turn.User], isFirst: true, draws: r.draws.Iteration(turn.Number)}
 	v.whole = load.Sample{Planned: turn.Planned, Sent: now, User: turn.User}
-	for !v.user.Takes(v.step, now) { // Only the first steps of a JobFile may be left out.
+	// Takes reports whether the user runs a step. Only the first steps of a generated job may be left out.
+	for !v.user.Takes(v.step, now) {
 		v.step++
 	}
 	r.send(v, turn.Planned, now)

@@ -19,9 +19,10 @@ import (
 // paused or its tasks were delayed does not count. Over TCP, tasks, causes and delays are unknown: there the invariant
 // only checks that what is delivered has arrived.
 type callbackIsolation struct {
-	timing
-	bound time.Duration // the longest time that a delivery may take
-	// Returns the cause and the task (lane) of a trace event; nil if causes are unknown.
+	timing               // measures durations in a simulation, without the injected delays
+	bound  time.Duration // the longest time that a delivery may take
+	// cause returns the cause of a trace event, and its lane: the trace's name for its task. It is nil if causes are
+	// unknown.
 	cause         func(id uint64) (uint64, string)
 	subscriptions orderedMap[subscriptionKey, delivery]
 	tasks         map[taskKey]*delivery

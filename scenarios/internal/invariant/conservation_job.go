@@ -77,9 +77,9 @@ func (c *conservation) checkStream(truth Executed) error {
 		return c.checkExact(truth.Stream, "applied through its final entry were", s.applied)
 	case s.answered != nil:
 		return c.checkExact(truth.Stream, "applied and refused were", *s.answered)
-	case s.closed, s.broken, s.dropped != "":
+	case s.closed, s.broken, s.dropped != "": // closed or rejected by the gate, or the worker has dropped entries
 		return nil // the results bound how much was lost
-	case s.released && seenByTap(s.applied) != truth.Counts:
+	case s.released && seenByTap(s.applied) != truth.Counts: // the worker has freed all its entries
 		return fmt.Errorf("%v: its worker keeps nothing of it, applied was (%v), executed (%v)",
 			truth.Stream, s.applied, truth.Counts)
 	}

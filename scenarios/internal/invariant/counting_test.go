@@ -110,7 +110,8 @@ func requireViolation(t *testing.T, want, violation string) {
 	require.Contains(t, violation, want)
 }
 
-// The Tap records what the load engines have really executed.
+// The conservation invariant compares the counts of workers and the gate with the Tap, which records what the load
+// engines have really executed. Requests are "refused" if they reach the gate after it has closed their stream.
 func TestConservationComparesWithTheTap(t *testing.T) {
 	result := func(total, refused, unknown, missing uint64) fact.Ended {
 		return fact.Ended{
@@ -128,7 +129,7 @@ func TestConservationComparesWithTheTap(t *testing.T) {
 		{"less is applied through the final entry", []history{ten, by("g1", 0, last(entry(1, 7, 0, 9)))},
 			"applied through its final entry"},
 		{"a worker counts less than it did", []history{ten, by("w1", 0, over(9))}, "its worker's final counts"},
-		{"entries vanish at a worker that lives", []history{ten, by("w1", 0, over(10),
+		{"a live worker loses its entries", []history{ten, by("w1", 0, over(10),
 			fact.Forgotten{Job: aStream.String()})}, "keeps nothing of it"},
 		{"a worker that hands over keeps nothing", []history{ten, by("g1", 0, entry(1, 7, 0, 10)), by("w1", 0,
 			fact.LoadEnded{Stream: aStream, State: protocol.EndLeft, Cumulative: ok(10)},
@@ -137,16 +138,16 @@ func TestConservationComparesWithTheTap(t *testing.T) {
 			fact.Forgotten{Job: aStream.String()})}, ""},
 		{"entries are dropped while the gate wants them", []history{ten, by("w1", 0,
 			fact.EntriesDropped{Stream: aStream, Why: "the gate does not know it"})}, "still wanted"},
-		{"refused is what was not applied", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed, by("g1", 0,
+		{"requests after the close count as refused", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed, by("g1", 0,
 			fact.RefusedCounted{Stream: aStream, Cumulative: ok(10)}, windowTaken(7, 1, 4), result(4, 6, 0, 0))},
 			""},
-		{"refused is less", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed, by("g1", 0,
+		{"too few requests count as refused", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed, by("g1", 0,
 			fact.RefusedCounted{Stream: aStream, Cumulative: ok(9)})}, "after its close"},
-		{"a result bounds what is lost", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
+		{"LostAtMost covers the lost requests", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
 			by("g1", 0, windowTaken(7, 1, 4), result(4, 0, 6, 0))}, ""},
-		{"a result bounds it too low", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
+		{"LostAtMost is too low", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
 			by("g1", 0, windowTaken(7, 1, 4), result(4, 0, 5, 0))}, "released 10"},
-		{"a result names refused that never were", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
+		{"a result has too many refused requests", []history{ten, by("g1", 0, entry(1, 7, 0, 4)), closed,
 			by("g1", 0, windowTaken(7, 1, 4), result(4, 7, 5, 0))}, "refused 7"},
 		{"a window lacks an entry", []history{ten, by("g1", 0, entry(1, 7, 0, 4), entry(2, 7, 4, 6),
 			windowTaken(7, 1, 6))},
@@ -154,7 +155,7 @@ func TestConservationComparesWithTheTap(t *testing.T) {
 		{"a result lacks an entry", []history{ten, by("g1", 0, entry(1, 7, 0, 4), windowTaken(7, 1, 4),
 			result(3, 0, 0, 0))},
 			"applied was"},
-		{"windows and unwindowed lack an entry", []history{ten, by("g1", 0, entry(1, 7, 0, 4),
+		{"an entry is in no window and is not unwindowed", []history{ten, by("g1", 0, entry(1, 7, 0, 4),
 			result(4, 0, 0, 6))},
 			"its windows and unwindowed are"},
 		{"what came after the end is never published", []history{ten, by("g1", 0, result(0, 0, 0, 10),
@@ -169,14 +170,15 @@ func TestExactlyOnceAcceptsOnlyTheNextEntry(t *testing.T) {
 	historyTests{
 		{"in order", []history{by("g1", 0, opened, entry(1, 7, 0, 4), last(entry(2, 7, 4, 1)))}, ""},
 		{"twice", []history{by("g1", 0, opened, entry(1, 7, 0, 4), entry(1, 7, 0, 4))}, "applied again"},
-		{"past a hole", []history{by("g1", 0, opened, entry(1, 7, 0, 4), entry(3, 7, 4, 1))}, "2 was the next"},
-		{"not on top", []history{by("g1", 0, opened, entry(1, 7, 0, 4), entry(2, 7, 3, 1))},
+		{"an entry is skipped", []history{by("g1", 0, opened, entry(1, 7, 0, 4), entry(3, 7, 4, 1))}, "2 was the next"},
+		{"the cumulative counts do not add up", []history{by("g1", 0, opened, entry(1, 7, 0, 4), entry(2, 7, 3, 1))},
 			"with it there are"},
 		{"never opened", []history{by("g1", 0, entry(1, 7, 0, 4))}, "nobody opened"},
 		{"after the close", []history{by("g1", 0, opened, fact.StreamClosed{Stream: aStream},
 			entry(1, 7, 0, 4))},
 			"after the stream was closed"},
-		{"closed elsewhere", []history{by("g1", 0, opened, fact.StreamClosed{Stream: aStream, At: 2})},
+		{"closed at an entry that was not applied",
+			[]history{by("g1", 0, opened, fact.StreamClosed{Stream: aStream, At: 2})},
 			"applied through 0"},
 		{"after the final one", []history{by("g1", 0, opened, last(entry(1, 7, 0, 4)), entry(2, 7, 4, 1))},
 			"after the final one"},
@@ -187,6 +189,7 @@ func TestExactlyOnceAcceptsOnlyTheNextEntry(t *testing.T) {
 	}.test(t, func(*Audit) check.Invariant { return newOnce() })
 }
 
+// A merge is a batch of entries that the gate applies together. A reader of the totals must see all of it or none.
 func TestReaderOfStatisticsSeesWholeMerges(t *testing.T) {
 	merged, read := fact.Merged{Job: "j1"}, func(n uint64) fact.StatusRead {
 		return fact.StatusRead{Job: "j1", Totals: ok(n)}
@@ -210,14 +213,16 @@ func TestLateEntryIsCountedAndReachesTheClient(t *testing.T) {
 		return fact.WindowsEvicted{Job: "j1", Count: 1, Through: through}
 	}
 	historyTests{
-		{"the next revision has it", []history{first, by("g1", 0, late, windowTaken(7, 2, 10), result(1))}, ""},
-		{"it is not called late", []history{first, by("g1", 0, entry(2, 7, 4, 6))}, "not called late"},
-		{"it is not counted", []history{first, by("g1", 0, late, windowTaken(7, 2, 10), result(0))}, "there were 1"},
-		{"no revision has it", []history{first, by("g1", 0, late, result(1))}, "has changed since"},
+		{"the next revision has the entry", []history{first, by("g1", 0, late, windowTaken(7, 2, 10), result(1))}, ""},
+		{"the entry is not marked as late", []history{first, by("g1", 0, entry(2, 7, 4, 6))}, "not called late"},
+		{"the result omits the late entry",
+			[]history{first, by("g1", 0, late, windowTaken(7, 2, 10), result(0))}, "there were 1"},
+		{"no revision has the entry", []history{first, by("g1", 0, late, result(1))}, "has changed since"},
 		{"its window was evicted", []history{first, by("g1", 0, late, evicted(7), result(1))}, ""},
-		{"an earlier one was", []history{first, by("g1", 0, late, evicted(6), result(1))}, "has changed since"},
+		{"only an earlier window was evicted",
+			[]history{first, by("g1", 0, late, evicted(6), result(1))}, "has changed since"},
 		{"its window closed before its end", []history{first, by("g1", 0, early, result(1))}, ""},
-		{"more are counted than came", []history{first, by("g1", 0, early, result(2))}, "there were 1"},
+		{"too many entries count as late", []history{first, by("g1", 0, early, result(2))}, "there were 1"},
 		{"a revision is left out", []history{first, by("g1", 0, late, windowTaken(7, 3, 10))}, "revision 3 after 1"},
 	}.test(t, func(s *Audit) check.Invariant { return newLateEntries(s) })
 }

@@ -68,7 +68,8 @@ func (v *lifeCycleCoverage) observe(o check.Observation) {
 		v.when(f.Attempts > 0 && f.Ended, "a manager adopted attempts after the end of their job")
 	case fact.Leads:
 		v.when(f.Term == 0, "a manager stood by")
-		// The upper 32 bits count the restarts of a gate with a ledger.
+		// The lower 32 bits of a term number the leading managers. The upper 32 bits count the restarts of a gate with
+		// a ledger.
 		v.when(uint32(f.Term) > 1, "a manager took over")
 	case fact.Restored:
 		v.when(!f.State.Terminal(), "a restarted gate continued a job")

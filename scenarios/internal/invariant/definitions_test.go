@@ -192,6 +192,7 @@ func runViolation(shape topo.Shape, name string, violate func(*plot)) *explore.F
 		shape.Datacenters, shape.Workers = 1, 1
 		p.Shape, p.Mild = shape, true // Mild: no fault of the run may change a job's result
 		p.Watch(r.World(sim.Config{Stalls: sim.Quiet()}))
+		// hold makes the run check the given invariants.
 		p.hold(slices.DeleteFunc(p.all(), func(i check.Invariant) bool { return i.Name() != name }))
 		for _, node := range append(shape.Servers(), "c1") {
 			p.World.AddNode(node, func(env core.Env) {

@@ -35,7 +35,7 @@ type plannedLoad struct {
 type quantiles struct {
 	planned uint64
 	windows orderedMap[int64, []samples]  // by window index
-	taken   orderedMap[revisionOf, int]   // how many elements of windows each revision of a window has
+	taken   orderedMap[revisionOf, int]   // for each revision of a window, how many ranges it includes
 	results orderedMap[uint64, []samples] // by revision
 }
 
@@ -128,8 +128,8 @@ func (c *honestQuantiles) end(f fact.LoadEnded) error {
 	return nil
 }
 
-// End implements check.Invariant. It compares what each witness, a client's session that recorded what it received, has
-// got with the true latencies.
+// End implements check.Invariant. It compares what each witness has received with the true latencies. A witness is a
+// client's session that is checked at the end of the run.
 func (c *honestQuantiles) End() error {
 	for _, w := range c.audit.allWitnesses() {
 		totals := w.session.Books() // the accumulated content of all pushes

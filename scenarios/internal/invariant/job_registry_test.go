@@ -47,6 +47,7 @@ func (all histories) test(t *testing.T, model porcupine.Model) {
 }
 
 // In the cases, an "unknown" submission or cancel is one that got no response, and "turned away" means refused.
+// "Accepted" and "turned away" refer to a cancel, and an "end" is a job's final state.
 func TestRegistryModelAcceptsOnlyLegalHistories(t *testing.T) {
 	submitted := did{submit{}, "j1"}
 	moved := func(to protocol.JobState) did { return did{move{"j1", to}, nil} }
@@ -88,7 +89,7 @@ func TestRegistryModelAcceptsOnlyLegalHistories(t *testing.T) {
 		{"a list has a job that is forgotten", []did{submitted, moved(running), moved(completed), forgets,
 			lists(completed)}, false},
 		{"two jobs", []did{submitted, {submit{}, "j2"}}, false},
-		{"forgotten before it was", []did{submitted, moved(running), unknown}, false},
+		{"not found although it was never forgotten", []did{submitted, moved(running), unknown}, false},
 		{"a state goes back", []did{submitted, moved(running), is(dispatching)}, false},
 		{"an end goes back", []did{submitted, moved(running), moved(completed), is(running)}, false},
 		{"two ends", []did{submitted, moved(running), moved(completed), is(partial)}, false},
@@ -119,7 +120,7 @@ func TestOverlappingCancelAndEndHaveEitherOrder(t *testing.T) {
 	}
 }
 
-// The gate's notes show whether a cancel without a response took effect. If the gate accepted the cancel, the job must
+// The gate's facts show whether a cancel without a response took effect. If the gate accepted the cancel, the job must
 // end as cancelled, just as after a response. If the gate never received it, the job may end in any way.
 func TestGateFactsResolveCancelsWithoutAResponse(t *testing.T) {
 	for _, c := range []struct {
@@ -130,10 +131,10 @@ func TestGateFactsResolveCancelsWithoutAResponse(t *testing.T) {
 		good    bool // the history is linearizable
 		resolve bool // the gate's fact identifies the cancel
 	}{
-		{"taken and kept", 1, true, protocol.JobCancelled, true, true},
-		{"taken and forgotten", 1, true, protocol.JobCompleted, false, true},
-		{"never heard of", 1, false, protocol.JobCompleted, true, true},
-		{"taken, but which", 2, true, protocol.JobCompleted, true, false},
+		{"accepted, and the job is cancelled", 1, true, protocol.JobCancelled, true, true},
+		{"accepted, but the job completes", 1, true, protocol.JobCompleted, false, true},
+		{"never received by the gate", 1, false, protocol.JobCompleted, true, true},
+		{"one of two cancels is accepted", 2, true, protocol.JobCompleted, true, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			k := keyHistory{history: check.NewHistory(nil)}

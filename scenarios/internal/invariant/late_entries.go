@@ -29,7 +29,7 @@ type lateness struct {
 // lateWindow is the state of a window.
 type lateWindow struct {
 	k           int64  // the window's index
-	revision    uint64 // the revision that the gate has last taken, to send it to clients
+	revision    uint64 // the latest revision that the gate has read to send it to clients
 	unpublished bool   // an entry was applied to the window since then
 }
 

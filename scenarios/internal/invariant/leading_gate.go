@@ -41,7 +41,7 @@ func (c *leaders) Observe(o check.Observation) error {
 		*c.stored.get(checkpointOf{o.Node, f.Job, f.Number}) = c.token
 	case fact.Saved: // The checkpoint is durable.
 		began := *c.stored.get(checkpointOf{o.Node, f.Job, f.Number})
-		if c.token != 0 && o.Node != c.node && began == c.token { // a gate whose ledger has no lease notes no term
+		if c.token != 0 && o.Node != c.node && began == c.token { // the token stays 0 if the ledger has no lease
 			return fmt.Errorf("%s wrote checkpoint %d of job %s after %s had begun to lead", o.Node, f.Number, f.Job,
 				c.node)
 		}

@@ -37,10 +37,10 @@ func TestAJobMayReachOnlyOneTerminalState(t *testing.T) {
 		{"ends once", []history{
 			by("g1", 0, accepted, completed, ended(done, 1), ended(done, 2)), learnt(done, 2),
 		}, ""},
-		{"leaves its end", []history{
+		{"changes its terminal state", []history{
 			by("g1", 0, accepted, completed, became(done, timeout)),
 		}, "was COMPLETED and became TIMEOUT"},
-		{"jumps", []history{by("g1", 0, accepted, became(protocol.JobRunning, done))}, "but it was SUBMITTED"},
+		{"skips RUNNING", []history{by("g1", 0, accepted, became(protocol.JobRunning, done))}, "but it was SUBMITTED"},
 		{"result before the end", []history{by("g1", 0, accepted, ended(done, 1))}, "the job is SUBMITTED"},
 		{"result of another end", []history{
 			by("g1", 0, accepted, completed, ended(timeout, 1)),
@@ -90,10 +90,10 @@ func TestDuplicateResultsAreComparedWithAModel(t *testing.T) {
 		return fact.Ended{Job: "j1", Duplicates: duplicates, Conflicts: conflicts}
 	}
 	historyTests{
-		{"each for what it is", []history{by("g1", 0, result(1, 1, 7, "new"), result(1, 2, 7, "duplicate"),
+		{"all classified correctly", []history{by("g1", 0, result(1, 1, 7, "new"), result(1, 2, 7, "duplicate"),
 			result(1, 2, 7, "network"), result(2, 3, 8, "changed"), result(1, 1, 7, "superseded"),
 			result(2, 3, 9, "conflict"), result(2, 4, 8, "conflict"), ended(2, 2))}, ""},
-		{"the last wins", []history{
+		{"an earlier result replaces a later one", []history{
 			by("g1", 0, result(2, 1, 7, "new"), result(1, 2, 7, "changed")),
 		}, `it is "superseded"`},
 		{"identical taken as new", []history{by("g1", 0, result(1, 1, 7, "new"), result(1, 2, 7, "changed"))},
@@ -107,8 +107,8 @@ func TestDuplicateResultsAreComparedWithAModel(t *testing.T) {
 	}.test(t, func(*Audit) check.Invariant { return newDuplicatesAreSeen() })
 }
 
-// An aggregate is the gate's sum of a workflow's results. "One" in the names of the cases is a datacenter, except in
-// the first case. A datacenter is whole once its result has arrived and its streams have ended or were closed.
+// An aggregate is the gate's sum of a workflow's results. A datacenter is whole once its result has arrived and its
+// streams have ended or were closed.
 func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 	aggregate := func(revision uint64, datacenters ...string) fact.Aggregated {
 		return fact.Aggregated{Job: "j1", Workflow: "wf", Revision: revision, Datacenters: datacenters}
@@ -126,10 +126,10 @@ func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 	changedB.Verdict = "changed"
 	first := by("g1", 0, aggregate(1, "dc-a"), completed)
 	historyTests{
-		{"one, and a revision", []history{
+		{"an aggregate, and then a revision", []history{
 			opened, wholeA, first, wholeB, by("g1", 0, aggregate(2, "dc-a", "dc-b"), forgotten),
 		}, ""},
-		{"twice the first", []history{
+		{"the first revision twice", []history{
 			opened, wholeA, by("g1", 0, aggregate(1, "dc-a"), aggregate(1, "dc-a")),
 		}, "comes after 1"},
 		{"a revision before the end", []history{opened, wholeA, wholeB,
@@ -137,17 +137,17 @@ func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 		{"a revision with nothing new", []history{
 			opened, wholeA, first, by("g1", 0, aggregate(2, "dc-a")),
 		}, "brings no datacenter"},
-		{"one lost again", []history{
+		{"a revision drops a datacenter", []history{
 			opened, wholeA, wholeB, first, by("g1", 0, aggregate(2, "dc-b")),
 		}, "has lost"},
-		{"one that is not whole", []history{
+		{"a datacenter that is not whole", []history{
 			opened, by("g1", 0, result("dc-a"), aggregate(1, "dc-a")),
 		}, "not whole"},
-		{"a late one forgotten", []history{
+		{"a late datacenter is never aggregated", []history{
 			opened, wholeA, first, wholeB, by("g1", 0, forgotten),
 		}, "in no aggregate"},
-		{"an outdated one forgotten", []history{opened, wholeA, first, outdatedB, by("g1", 0, forgotten)}, ""},
-		{"its correction forgotten", []history{
+		{"outdated result left out", []history{opened, wholeA, first, outdatedB, by("g1", 0, forgotten)}, ""},
+		{"a corrected result is never aggregated", []history{
 			opened, wholeA, first, outdatedB, by("g1", 0, changedB, forgotten),
 		}, "in no aggregate"},
 	}.test(t, func(*Audit) check.Invariant { return newAggregateOnce() })
@@ -156,8 +156,7 @@ func TestAggregateOnceRequiresEveryDatacenterInAnAggregate(t *testing.T) {
 var planned = fact.Planned{Job: "j1", Deadline: 10 * time.Second, ResultWait: 5 * time.Second}
 
 // The invariant noResidue requires that every node forgets a job some time after its end, and keeps no task for it. A
-// manager notes fact.EndReached when it learns of the end. "It" in the names of the cases is the job; in the last case
-// it is the request to stop.
+// manager notes fact.EndReached when it learns of the end. "It" in the names of the cases is the job.
 func TestNoResidueLooksAtEveryNode(t *testing.T) {
 	stream := aStream.String()
 	ran := at(1, "w-a1", fact.LoadAccepted{Stream: aStream}, fact.LoadEnded{Stream: aStream})
@@ -203,7 +202,7 @@ func TestNoResidueLooksAtEveryNode(t *testing.T) {
 			at(1, "g1", planned), at(1, "m-a", fact.EndReached{Job: "j1"}), at(2, "m-a", forgotten),
 			startTask(3, "m-a", "stop/j1/w-a1"), runUntil(20),
 		}, ""},
-		{"one that was given up still gets it", []action{
+		{"a worker that was given up still gets requests to stop", []action{
 			at(1, "g1", planned), at(1, "m-a", fact.EndReached{Job: "j1"}), at(2, "m-a", forgotten),
 			startTask(3, "m-a", "stop/j1/w-a1"), runUntil(45),
 		}, "task stop/j1/w-a1 lives"},
@@ -236,7 +235,7 @@ func TestLivenessRequiresThatJobsEndAndClientsLearnOfIt(t *testing.T) {
 		{"ended and learnt", []action{
 			runs, follows, ends, at(11, "c1", fact.Learned{Job: "j1"}), runUntil(99),
 		}, ""},
-		{"a client that went", []action{
+		{"a client that has unsubscribed", []action{
 			runs, follows, ends, at(11, "c1", fact.Unfollowed{Job: "j1"}), runUntil(99),
 		}, ""},
 		{"never terminal", []action{runs, runUntil(60)}, "is not terminal"},

@@ -26,8 +26,8 @@ type liveness struct {
 	silence time.Duration // the sum of the workers' dead and grace timeouts
 	jobs    orderedMap[string, running]
 	follows orderedMap[sessionKey, following]
-	leaving orderedMap[life, departure]
-	next    time.Duration // the earliest time of the next scan
+	leaving orderedMap[life, departure] // by life: one incarnation of a node, from boot to crash
+	next    time.Duration               // the earliest time of the next scan
 }
 
 // scanInterval is the virtual time between scans, which is short enough for bounds of seconds. Both the cost of a scan
@@ -134,7 +134,7 @@ func (c *liveness) Observe(o check.Observation) error {
 		if d.life.node == "" {
 			*d = departure{life: life{o.Node, o.Incarnation}, since: c.startStopwatch(o.Node, o.At)}
 		}
-		d.done = f.Waits == ""
+		d.done = f.Waits == "" // Waits says what the shutdown still waits for.
 		if d.done {
 			return c.leftInOrder(d.life)
 		}

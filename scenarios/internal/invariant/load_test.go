@@ -40,7 +40,7 @@ func TestOnlyTheAssignedWorkerSendsLoadWhileItMay(t *testing.T) {
 		{"another worker", []history{begun, sends("w2", second)}, "which w1~0 runs"},
 		{"cut off", []history{begun, answered(10 * second), sends("w1", 25*second)}, "nobody answered it for 15s"},
 		{"cut off from the start", []history{begun, sends("w1", 15*second)}, "nobody answered it"},
-		{"counts from the answer", []history{begun, by("w1", second, fact.Heartbeat{At: 1},
+		{"wrong send time in a response", []history{begun, by("w1", second, fact.Heartbeat{At: 1},
 			fact.Heartbeat{Answered: true, At: 2})}, "was sent at 1"},
 		{"soon after a stop", []history{begun, by("w1", 3*second, fact.StopReached{Stream: aStream}),
 			sends("w1", 5*second)}, ""},
@@ -49,9 +49,9 @@ func TestOnlyTheAssignedWorkerSendsLoadWhileItMay(t *testing.T) {
 		{"long after the job's end", []history{begun, by("w1", 3*second,
 			fact.StopReached{Stream: stats.Stream{Job: "j1"}}), sends("w1", 6*second)},
 			"after the end of its job"},
-		{"beside its next attempt", []history{begun, nextAttempt(second), sends("w1", 2*second)},
+		{"sends while its successor runs", []history{begun, nextAttempt(second), sends("w1", 2*second)},
 			"beside its attempt 2"},
-		{"opened beside one that is not closed", []history{begun, by("g1", 0, fact.Opened{Stream: stats.Stream{
+		{"opened before the previous attempt is closed", []history{begun, by("g1", 0, fact.Opened{Stream: stats.Stream{
 			Job: "j1", Datacenter: "dc-a", Workflow: "wf", Attempt: 2}})}, "was not closed"},
 	}.test(t, func(s *Audit) check.Invariant { return newNoStrayLoad(s) })
 }
@@ -127,13 +127,13 @@ func TestCoresAreAllocatedOnce(t *testing.T) {
 		{"taken back twice", []history{by("m-a", 0, give("j1", 1), back("j1", 1), back("j1", 1))}, "holds 0"},
 		{"a queue over its bound", []history{by("g1", 0, fact.Queue{Name: "q", Len: 5, Bound: 4})},
 			"its bound is 4"},
-		{"levels as the fill asks", []history{by("m-a", 0, press(0.9, backpressure.None, backpressure.Batch),
+		{"levels that match the fill", []history{by("m-a", 0, press(0.9, backpressure.None, backpressure.Batch),
 			press(0.7, backpressure.Batch, backpressure.Throttle))}, ""},
 		{"a level too low", []history{by("m-a", 0, press(0.96, backpressure.None, backpressure.Batch))},
 			"must be REJECT"},
 		{"a level that flaps", []history{by("m-a", 0, press(0.9, backpressure.None, backpressure.Batch),
 			press(0.8, backpressure.Batch, backpressure.Throttle))}, "must be BATCH"},
-		{"a level out of nowhere", []history{by("g1", 0,
+		{"a change from a level that the job never had", []history{by("g1", 0,
 			fact.Level{Job: "j1", From: backpressure.Reject, To: backpressure.None})}, "it was NONE"},
 	}.test(t, func(s *Audit) check.Invariant { return newCapacity(s) })
 }
@@ -145,7 +145,7 @@ func TestWorkersThatLeaveGetNoNewLoad(t *testing.T) {
 	timedTests{
 		{"its manager does not know yet", []action{leaves, at(2, "m-a", assigned)}, ""},
 		{"new load", []action{leaves, answered, at(3, "m-a", assigned)}, "had reported its shutdown"},
-		{"load that shared cores has them alone", []action{leaves, answered,
+		{"adopted load gets cores that it had shared", []action{leaves, answered,
 			at(3, "m-a", fact.Allocated{Worker: "w-a1", Job: "j1", Workflow: "wf", Cores: 1, Of: 2})}, ""},
 		{"its process has ended", []action{leaves, answered, {3 * time.Second, "w-a1", nil},
 			at(4, "m-a", assigned)}, ""},
@@ -173,15 +173,14 @@ func TestArrivalsThatWereNotSentNeedAValidReason(t *testing.T) {
 		{"the generator was saturated", []history{accepted, end(protocol.EndCompleted, 8, stats.NotStarted,
 			2)}, ""},
 		{"the worker was cut off", []history{accepted, rest(8)}, ""},
-		// "It was" in the next two names means that the worker was cut off.
-		{"it was, and accounts for the rest as well", []history{accepted,
+		{"cut off, but leaves no rest to a successor", []history{accepted,
 			end(protocol.EndCutOff, 8, stats.CutOff, 2)}, "left nothing"},
-		{"it was, with nothing to leave", []history{accepted, rest(10)}, "10 were planned"},
+		{"cut off, and leaves a rest after sending all", []history{accepted, rest(10)}, "10 were planned"},
 		{"some are missing", []history{accepted, end(protocol.EndCompleted, 8, 0, 0)}, "10 were planned"},
 		{"the rest is left to another", []history{accepted, stops(protocol.EndLeft, 8, 0)}, ""},
-		{"more than was planned before it left", []history{accepted, end(protocol.EndLeft, 12, 0, 0)},
+		{"sent more than planned, then shut down", []history{accepted, end(protocol.EndLeft, 12, 0, 0)},
 			"10 were planned"},
-		{"left and yet cut off", []history{accepted, stops(protocol.EndLeft, 8, 1)}, "cut_off"},
+		{"shut down, but claims a cut-off", []history{accepted, stops(protocol.EndLeft, 8, 1)}, "cut_off"},
 		{"completed and yet cut off", []history{accepted, end(protocol.EndCompleted, 8, stats.CutOff, 2)},
 			"cut_off"},
 	}.test(t, func(s *Audit) check.Invariant { return newHonestQuantiles(s) })

@@ -30,15 +30,15 @@ type managerTimes struct {
 
 // jobAtManager is what a manager must know of a job's times, given the messages that it has received.
 type jobAtManager struct {
-	// deadline is no later than any deadline that the manager was given, and no earlier than a deadline that it has
-	// confirmed.
+	// deadline is the range in which the job's deadline must lie: from the latest extension that the manager has
+	// confirmed, to the latest deadline that it was given.
 	deadline  interval
 	plans     orderedMap[planKey, knownPlan]
 	preloaded bool // part of an adoption was sent ahead (preloaded) and cannot be decoded, so plans is incomplete
 	told      toldOfJob
 }
 
-// planKey names the plan of a workflow, or with an attempt above 0 the plan of that attempt.
+// planKey names the plan of one attempt. If attempt is 0, it names the plan of the whole workflow.
 type planKey struct {
 	workflow       string
 	shard, attempt uint32
@@ -227,7 +227,7 @@ func (m *managerTimes) checkClocks(times []jobTime, now core.Instant) error {
 type jobTime struct {
 	job      string
 	earliest stats.Time
-	measured bool
+	measured bool // the time does not depend on the wall clock of a gate that has taken the job over
 }
 
 // Fields implements wire.Message.

@@ -67,7 +67,7 @@ func (c *noPushUnderReject) Observe(o check.Observation) error {
 	case fact.WindowsEvicted:
 		p := c.of(f.Job)
 		p.held -= min(p.held, int(f.Count))
-		p.listed, p.falling = false, p.falling && p.held > 0 // The gate lists the windows that are left again.
+		p.listed, p.falling = false, p.falling && p.held > 0 // The gate will list the remaining windows again.
 	case fact.PushListed:
 		if p := c.of(f.Job); !p.listed && !p.falling {
 			p.listed, p.since = true, c.startStopwatch(o.Node, o.At)

@@ -12,13 +12,15 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// noResidue checks that every node forgets what has ended: retention + 5 s after a job ended at the gate, after
-// its manager learned of that or gave the job up, or after an attempt ended on its worker, and 5 s after a
-// session was closed. A manager has longer, because it keeps a job until its workers have ended their load, or are
-// considered dead, and each fault can keep it from learning that. By then the node must have noted that it forgot the
-// job, and none of its tasks may have the job's name, except those that send a stop to a worker until it answers or is
-// considered dead. Time in which a node was paused or its tasks were delayed does not count. The invariant inspects
-// tasks, so it checks nothing over TCP.
+// noResidue checks that every node forgets what has ended. A node has the retention time plus 5 s for that. The time
+// begins when a job ends at the gate, when a manager learns of that end or gives the job up, or when an attempt ends on
+// its worker. A closed session must be forgotten within 5 s. A manager has longer, because it keeps a job until its
+// workers have ended their load or are considered dead, and each fault can keep it from learning that.
+//
+// When the time is over, the node must have noted that it forgot the job. None of its tasks may have the job's name,
+// except tasks that send a stop request to a worker until the worker responds or is considered dead. Time in which a
+// node was paused or its tasks were delayed does not count. The invariant inspects tasks, so it checks nothing over
+// TCP.
 type noResidue struct {
 	timing
 	tasks     func(life) []string
@@ -99,7 +101,7 @@ func (c *noResidue) Observe(o check.Observation) error {
 	case fact.Displaced:
 		c.hasTwins = true
 	case fact.Leaving:
-		if f.Waits == "" {
+		if f.Waits == "" { // the node is shutting down, and waits for nothing more
 			return c.nodeLeft(life{o.Node, o.Incarnation})
 		}
 	case fact.Unfollowed, fact.NotFinished:

@@ -213,7 +213,8 @@ func (c *noStrayLoad) release(f *released, who process, at time.Duration) error 
 	shard := f.stream
 	shard.Attempt = 0
 	newest := c.shards.get(shard)
-	// The clock of a suspended worker has missed the time in which it was given up. checkTiming still bounds its load.
+	// A worker's monotonic clock stops while its machine is suspended, so the worker may not know that it was replaced
+	// meanwhile. checkTiming still bounds its load.
 	if f.stream.Attempt < *newest && c.audit.suspended(who.is, at) == 0 {
 		return fmt.Errorf("%v released beside its attempt %d", f.stream, *newest)
 	}
@@ -266,7 +267,7 @@ const (
 // checkTiming does the checks that depend on durations.
 func (c *noStrayLoad) checkTiming(f *released, s *streamLoad, who process, at time.Duration) error {
 	w := c.workers.get(who)
-	// An engine's clock is ahead of the monotonic one by the suspensions that its worker has caught up on.
+	// An engine's clock (f.now) also counts the time in which its machine was suspended, unlike the monotonic clock.
 	if silence := f.now.Sub(w.answered); silence >= f.silence+c.audit.suspended(who.is, at) {
 		return fmt.Errorf("%s released %v though nobody answered it for %v, must stop after %v",
 			who.node, f.stream, silence, f.silence)

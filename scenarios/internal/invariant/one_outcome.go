@@ -122,6 +122,7 @@ func (c *oneOutcome) stop(f fact.StopReached, o check.Observation) error {
 }
 
 // overdue reports whether a job's deadline has passed while its gate could not end the job. The managers then end it.
+// The factor 20/21 allows for a manager's clock that runs 5 % fast.
 func (c *oneOutcome) overdue(j *outcome, at time.Duration) bool {
 	passed := at - cmp.Or(j.began, j.since.at)
 	passedAtGate := c.netElapsed(j.since, j.gate.node, at) // without the gate's delays

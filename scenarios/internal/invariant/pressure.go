@@ -7,14 +7,14 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// reading is the backpressure level that follows from the load (from 0 for idle to 1 for full) that a scenario makes a
-// manager measure. It does not depend on what nodes report, so the levels that the gate and the managers record are
-// checked against it.
+// reading is the backpressure level that a manager should have. The scenario decides which load the manager measures,
+// from 0 for idle to 1 for full, and the level follows from that load. A reading does not depend on what nodes report,
+// so the levels that the gate and the managers record are checked against it.
 type reading struct {
 	level   backpressure.Level
 	since   time.Duration // when the manager began to read this level
-	manager stopwatch     // the manager's time since it began to read this level
-	gate    stopwatch     // the gate's time since then
+	manager stopwatch     // measures the time since then, without the simulator's delays of the manager
+	gate    stopwatch     // the same for the gate
 }
 
 // RecordFill wraps fill, the function by which a datacenter's manager measures how full it is. The wrapper also records

@@ -16,8 +16,8 @@ import (
 
 // The model is a gate's log of the pushes of a job. In this test the log keeps the last two pushes, and the digests of
 // the pushes are 11, 12, 13 and so on. A read after push n returns push n+1, a gap (a range of pushes that the log has
-// dropped), or nothingThere if the log or push n does not exist. A did is an operation with its output. The last column
-// says whether the history is legal.
+// dropped), or nothingThere if the log or push n does not exist. The output lost stands for a read without a response.
+// A value of the type did is an operation with its output. The last column says whether the history is legal.
 func TestLogModelAcceptsOnlyLegalHistories(t *testing.T) {
 	starts, drops := did{startLog{}, nil}, did{dropLog{}, nil}
 	pushes := func(number uint64) did { return did{appendPush{number}, nil} }
@@ -27,23 +27,23 @@ func TestLogModelAcceptsOnlyLegalHistories(t *testing.T) {
 	three := []did{starts, pushes(1), pushes(2), pushes(3)}
 	histories{
 		{"in order", append(three, reads(0, one(1)), reads(1, one(2)), reads(2, one(3))), true},
-		{"what fell out", append(three, reads(0, gap(1, 1)), reads(1, one(2))), true},
-		{"a late gap from further back", append(three, pushes(4), reads(1, gap(1, 2))), true},
+		{"a gap for the dropped push", append(three, reads(0, gap(1, 1)), reads(1, one(2))), true},
+		{"a gap that begins at a push already read", append(three, pushes(4), reads(1, gap(1, 2))), true},
 		{"after the end", append(three, drops, reads(2, one(3)), reads(3, nothingThere{})), true},
 		{"no such log", []did{reads(0, nothingThere{})}, true},
-		{"a number that has not come", append(three, reads(4, nothingThere{})), true},
+		{"a read after a push that does not exist", append(three, reads(4, nothingThere{})), true},
 		{"never answered", append(three, reads(0, lost{}), reads(9, lost{})), true},
-		{"a gap of what is kept", append(three, reads(0, gap(1, 2))), false},
-		{"a gap that leaves a hole", append(three, pushes(4), pushes(5), reads(1, gap(3, 3))), false},
-		{"a gap that is behind", append(three, reads(1, gap(1, 1))), false},
-		{"a hole", append(three, reads(1, one(3))), false},
-		{"one again", append(three, reads(1, one(1))), false},
+		{"a gap that includes a kept push", append(three, reads(0, gap(1, 2))), false},
+		{"a gap that skips a push", append(three, pushes(4), pushes(5), reads(1, gap(3, 3))), false},
+		{"a gap of only pushes already read", append(three, reads(1, gap(1, 1))), false},
+		{"a read that skips a push", append(three, reads(1, one(3))), false},
+		{"the same push again", append(three, reads(1, one(1))), false},
 		{"another content", append(three, reads(0, pushed{from: 1, to: 1, digest: 12})), false},
 		{"before it was pushed", append(three, reads(3, one(4)), pushes(4)), false},
-		{"nothing, and there is", append(three, reads(3, nothingThere{})), false},
+		{"nothingThere although the push exists", append(three, reads(3, nothingThere{})), false},
 		{"a number left out", []did{starts, pushes(1), pushes(3)}, false},
 		{"before the start", []did{pushes(1)}, false},
-		{"a drop of nothing", []did{drops}, false},
+		{"a drop of a log that was never started", []did{drops}, false},
 	}.test(t, logModel(2, []uint64{11, 12, 13, 14, 15}))
 }
 
@@ -72,17 +72,17 @@ func TestPushLogFollowsSessions(t *testing.T) {
 	other := came(3)
 	other.Digest++
 	historyTests{
-		{"one falls out", []history{starts, fills, by("c1", 0, follows(0), gap(1), came(2), again)}, ""},
-		{"two do not", []history{starts, fills, by("c1", 0, follows(0), gap(2))}, "no order of"},
+		{"a gap of one dropped push", []history{starts, fills, by("c1", 0, follows(0), gap(1), came(2), again)}, ""},
+		{"a gap of two pushes", []history{starts, fills, by("c1", 0, follows(0), gap(2))}, "no order of"},
 		{"a second session", []history{
 			starts, fills, by("c1", 0, follows(0), gap(1)),
 			by("c1", 0, fact.Unfollowed{Job: "j1"}, follows(2), came(3)),
 		}, ""},
-		{"another content to another", []history{
+		{"two clients get different digests", []history{
 			starts, fills, by("c1", 0, follows(2), came(3)), by("c2", 0, follows(2), other),
 		}, "no order of"},
 		{"no job", []history{by("c1", 0, follows(0), ended)}, ""},
-		{"no job, and there is", []history{starts, fills, by("c1", 0, follows(0), ended)}, "no order of"},
+		{"an existing job is unknown", []history{starts, fills, by("c1", 0, follows(0), ended)}, "no order of"},
 		{"forgotten", []history{
 			starts, fills, by("c1", 0, follows(9)),
 			by("g1", 0, fact.Forgotten{Job: "j1"}), by("c1", 0, ended),

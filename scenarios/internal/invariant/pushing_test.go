@@ -32,14 +32,14 @@ func TestNoPushUnderRejectJudgesByTheLevelInForce(t *testing.T) {
 		{"the last flush is never held", []action{at(1, "g1", rises, flush)}, ""},
 		{"pushed under REJECT", []action{at(1, "g1", rises), at(1.1, "g1", push)}, "started under REJECT"},
 		{"held without need", []action{at(1, "g1", held)}, "only REJECT holds"},
-		{"another level than the last", []action{at(1, "g1", falls)}, "but it was NONE"},
+		{"falls from a level that it never had", []action{at(1, "g1", falls)}, "but it was NONE"},
 		{"not all goes out", []action{at(1, "g1", rises, held, falls, few)}, "2 were held"},
 		{"one of two was evicted", []action{at(1, "g1", rises, held, falls, evicted, few)}, ""},
 		{"the listed one was evicted", []action{at(1, "g1", listed, evicted), runUntil(2)}, ""},
-		{"another one is left", []action{at(1, "g1", listed, evicted, listed), runUntil(2)}, "are not out after"},
+		{"one window is not evicted", []action{at(1, "g1", listed, evicted, listed), runUntil(2)}, "are not out after"},
 		{"out too late", []action{at(1, "g1", rises, held, falls), at(2, "g1", push)}, "are not out after"},
 		{"never out", []action{at(1, "g1", rises, held, falls), runUntil(2)}, "are not out after"},
-		{"risen again in time", []action{
+		{"REJECT returns before the push is due", []action{
 			at(1, "g1", rises, held, falls), at(1.2, "g1", rises), runUntil(3),
 		}, ""},
 		{"closed, and never out", []action{
@@ -113,11 +113,11 @@ func TestClientOrderChecksEveryPartyAgainstTheGatesNumbers(t *testing.T) {
 		{"a number that nobody gave", []history{
 			three, follows, by("c1", 0, came(4, 14)),
 		}, "the gate has made 3"},
-		{"a hole taken", []history{three, follows, by("c1", 0, came(1, 11), came(3, 13))}, "came after 1"},
-		{"one twice", []history{three, follows, by("c1", 0, came(1, 11), came(1, 11))}, "came after 1"},
+		{"the client accepts a hole", []history{three, follows, by("c1", 0, came(1, 11), came(3, 13))}, "came after 1"},
+		{"a push arrives twice", []history{three, follows, by("c1", 0, came(1, 11), came(1, 11))}, "came after 1"},
 		{"a hole handed over", []history{three, follows, all, handed(1, 1), handed(3, 3)}, "it had 1"},
 		{"one handed over twice", []history{three, follows, all, handed(1, 1), handed(1, 1)}, "it had 1"},
-		{"a gap of what was kept", []history{three, follows, all, lost(1), handed(1, 2)}, "it was not"},
+		{"a gap covers an undropped push", []history{three, follows, all, lost(1), handed(1, 2)}, "it was not"},
 		{"status dropped", []history{
 			three, status, follows, all, by("c1", 0, came(4, 14)), lost(4),
 		}, "it has no windows"},

@@ -33,6 +33,7 @@ const (
 
 func (r *rest) observe(o check.Observation) {
 	set := func(what string, to stage) {
+		// The key names one process of a node (its life), and the job, attempt or session that it keeps.
 		key := keptKey{life{o.Node, o.Incarnation}, what}
 		*r.kept.get(key) = remnant{key, to}
 	}

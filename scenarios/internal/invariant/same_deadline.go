@@ -18,8 +18,9 @@ import (
 // since it learned them. gateTimes and managerTimes have the rules for each life (process) of a gate and a manager. The
 // reference model checks the times that clients get.
 //
-// CloseStream.MayRun and GateHello.Earlier are not checked, because a stale value only makes the receiver more
-// cautious. Nothing is checked when a scenario runs over real TCP, without a World.
+// Two durations are not checked, because a stale value only makes the receiver more cautious: how long a lost worker
+// may still run its load (CloseStream.MayRun), and how long earlier managers may still respond (GateHello.Earlier).
+// Nothing is checked when a scenario runs over real TCP, without a World.
 type sameDeadline struct {
 	audit    *Audit
 	gates    orderedMap[life, gateTimes]

@@ -24,6 +24,8 @@ func TestSameDeadlineChecksEachDurationInAMessage(t *testing.T) {
 	next := stats.Stream{Job: "j1", Workflow: "wf", Attempt: 2}
 	workflow := protocol.WorkflowSpec{Name: "wf"}
 	workflow.Plan.Duration = 20 * second
+	// adopt returns the message by which a gate hands a running job to a new manager. Its durations are the time until
+	// the job's deadline, the elapsed part of the plan, and the time until the plan ends.
 	adopt := func(deadline, elapsed, left time.Duration) *protocol.Adopt {
 		return &protocol.Adopt{Job: "j1", Deadline: deadline, Shares: []protocol.AdoptedShare{{
 			Workflow: workflow,

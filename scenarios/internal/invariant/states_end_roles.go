@@ -10,8 +10,9 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 )
 
-// These are transient states of nodes, which the invariant statesEnd requires to end in time, and which no rule of a
-// single role covers. A state's time limit runs only while it has no reason to last (transient.justified).
+// These are transient states of nodes. The invariant statesEnd requires each of them to end in time. They are checked
+// here because the invariants of a single gate, manager or worker do not cover them. A state's time limit runs only
+// while the state has no reason to last (transient.justified).
 const (
 	unsaved      stateKind = "a checkpoint of job %s is being written"
 	unrestored   stateKind = "job %s is in the ledger, and no gate has it"
@@ -48,7 +49,8 @@ func (c *statesEnd) observeGate(by life, event core.Event) {
 	}
 }
 
-// expectRestore requires that another process of a gate continues a stored job when the process by has gone.
+// expectRestore requires that another gate process continues a stored job after the process that has stored or restored
+// it, by, has ended.
 func (c *statesEnd) expectRestore(by life, job string) {
 	c.begin(transient{
 		of: by, kind: unrestored, subject: job, outlivesProcess: true, within: c.settleTime(),

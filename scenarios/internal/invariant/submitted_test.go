@@ -37,17 +37,17 @@ func TestJobsAreWhatTheirClientsSubmitted(t *testing.T) {
 	}
 	extended := by("g1", 3*time.Second, fact.Extended{Job: "j1", By: time.Hour})
 	historyTests{
-		{"all of it", []history{first, plans(20*time.Second, 5*time.Second), queued(same)}, ""},
+		{"as submitted", []history{first, plans(20*time.Second, 5*time.Second), queued(same)}, ""},
 		{"another priority", []history{first, queued(func(f *fact.StartQueued) { f.Priority = 0 })},
 			"has priority 0, c1 submitted 3"},
 		{"another owner", []history{first, queued(func(f *fact.StartQueued) { f.Owner = "c2" })},
 			`belongs to "c2", c1 submitted it`},
-		{"another place", []history{first, queued(func(f *fact.StartQueued) { f.Datacenters = nil })},
+		{"other datacenters", []history{first, queued(func(f *fact.StartQueued) { f.Datacenters = nil })},
 			"runs in [], c1 submitted [dc-a]"},
 		{"a shared target", []history{first, by("g1", 0, fact.TargetTaken{Job: "j1", Target: "t", Shared: true})},
 			"shares its targets: true"},
-		{"more time", []history{first, plans(time.Hour, 5*time.Second)}, "a deadline of 1h0m0s, c1 submitted 20s"},
-		{"less patience", []history{first, plans(20*time.Second, 0)}, "waits 0s for results"},
+		{"later deadline", []history{first, plans(time.Hour, 5*time.Second)}, "a deadline of 1h0m0s, c1 submitted 20s"},
+		{"a shorter wait for results", []history{first, plans(20*time.Second, 0)}, "waits 0s for results"},
 		{"in time", []history{first, load, ends(20*time.Second, protocol.JobTimeout)}, ""},
 		{"too late", []history{first, load, ends(25*time.Second, protocol.JobTimeout)}, "was promised 20s"},
 		{"too late, with another workflow that waits", []history{first, load, by("g1", 27*time.Second, ran),
@@ -60,5 +60,5 @@ func TestJobsAreWhatTheirClientsSubmitted(t *testing.T) {
 		{"extended too often", []history{first, load, extended, extended, ends(9*time.Second, protocol.JobCompleted)},
 			"with 2 extensions"},
 		{"cancelled late", []history{first, load, ends(29*time.Second, protocol.JobCancelled)}, ""},
-	}.test(t, newAsSubmitted)
+	}.test(t, newAsSubmitted) // the invariant that the gate runs each job with its submitted settings
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
-// lasts takes the names of the tasks that run in the gate's process. If the task "term" has ended and then runs again,
-// it belongs to the next term.
+// The method lasts reports whether the gate's term still lasts, given the names of the tasks that run in its process.
+// If the task "term" has ended and then runs again, it belongs to the next term.
 func TestAnEndedTermStaysEndedWhenItsGateStartsTheNextTerm(t *testing.T) {
 	var gate leadingGate
 	for token := range uint64(2) {

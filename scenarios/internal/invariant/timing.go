@@ -28,7 +28,7 @@ func (a *Audit) timing() timing {
 		delayed: func(name string) (total time.Duration) {
 			names := []string{name}
 			if name == topo.Gate {
-				names = gates // leadingGate presents all gates as one node
+				names = gates // the invariants treat all gates as one node
 			}
 			for _, name := range names {
 				if node := a.World.Node(name); node != nil {

@@ -14,7 +14,7 @@ import (
 // delays of their gate. That must hold however few cores there are and whatever other jobs do. Otherwise the target
 // gets only a part of the planned load, for a longer time.
 type together struct {
-	timing
+	timing                                   // measures durations in a simulation, without the injected delays
 	after  orderedMap[workflowKey, []string] // the names of each workflow's dependencies, sorted
 	opened orderedMap[groupKey, opening]
 }

@@ -195,7 +195,8 @@ func (x *exit) checkCode(seen *targetLog) error {
 		if isFailure || errors > x.file.Limit("failed")*max(float64(len(seen.requests)+1), float64(d.Planned)) {
 			return fmt.Errorf("a threshold is crossed, or too few requests have succeeded (%v)", counts)
 		}
-		// A worker that follows a change late may send load in the warm-up that was planned for later.
+		// LateChange says that a worker may have applied a change of the plan late. Such a worker may send load in the
+		// warm-up that was planned for later.
 		isEarly := x.LateChange && x.file.WarmUp > 0 && !x.file.Model.IsClosed() && d.Requests == d.Planned
 		least := 0.999 - x.file.Limit("worker_lost") - min(x.file.Limit("no_resources"), float64(counts.NoResources))
 		for _, t := range append(slices.Clip(x.file.Thresholds), whole) {
@@ -301,6 +302,8 @@ func (l *targetLog) crossedAt(t generate.Threshold, all []*Request, certainly bo
 
 // checkDecided requires a verdict, unless the run's faults or the user's actions justify its absence.
 func (x *exit) checkDecided(seen *targetLog) error {
+	// The fields of x say what the run's faults excuse. Pauses: a worker was paused. Stalls: that pause was long enough
+	// to cost the verdict. Holes: requests may be missing in the time series.
 	isStopped := slices.ContainsFunc(x.Stops, func(s Stop) bool { return s.Job == x.job && !s.IsPause })
 	isExplained := func(line results.Threshold) bool { // One delayed task can leave a minimum undecided.
 		return line.Cause == "stall" && (x.Pauses || strings.Contains(line.Name, "min")) ||
@@ -322,6 +325,7 @@ func (x *exit) checkDecided(seen *targetLog) error {
 // checkSeries requires that windows are missing from the time series only because of outages, and that the series
 // recovers after an outage.
 func (x *exit) checkSeries(seen *targetLog) error {
+	// WholeAfter, unless it is 0, is the time after which the series must have every request that ends.
 	if x.WholeAfter > 0 && x.document.Series != nil && x.totals != nil {
 		// The series begins later than the load if an outage has cost its first windows.
 		missing := x.document.Series.Start.Sub(time.Unix(0, x.totals.Begin*int64(x.file.Window)))

@@ -29,20 +29,20 @@ func TestCancelAndEndHaveOneOutcome(t *testing.T) {
 			notified(true, protocol.JobRunning), by("g1", 0, cancelled, again)}, ""},
 		{"too late", []history{by("g1", 0, accepted, running, done, late),
 			notified(false, protocol.JobCompleted)}, ""},
-		{"of a job that nobody knows", []history{by("g1", 0, late)}, ""},
-		{"completed all the same", []history{by("g1", 0, accepted, running, took, done)},
+		{"cancel of an unknown job", []history{by("g1", 0, late)}, ""},
+		{"completed despite a cancel", []history{by("g1", 0, accepted, running, took, done)},
 			"became COMPLETED after its cancel"},
 		{"accepted after the end", []history{by("g1", 0, accepted, running, done, took)},
 			"was accepted when it was COMPLETED"},
 		{"turned away before the end", []history{by("g1", 0, accepted, running, late)}, "comes too late"},
-		{"turned away after it was accepted", []history{by("g1", 0, accepted, running, took, late)},
+		{"refused after it was accepted", []history{by("g1", 0, accepted, running, took, late)},
 			"comes too late"},
-		{"again for the first time", []history{by("g1", 0, accepted, running, again)}, "never before"},
-		{"by itself", []history{by("g1", 0, accepted, running, cancelled)}, "no cancel was accepted"},
-		{"because its gate stops", []history{
+		{"a first cancel noted as repeated", []history{by("g1", 0, accepted, running, again)}, "never before"},
+		{"cancelled without a request", []history{by("g1", 0, accepted, running, cancelled)}, "no cancel was accepted"},
+		{"cancelled because its gate stops", []history{
 			by("g1", 0, accepted, running, fact.Leaving{Waits: "1 job"}, cancelled),
 		}, ""},
-		{"a client is promised what nobody decided", []history{by("g1", 0, accepted, running),
+		{"a client is told of a cancel that was not accepted", []history{by("g1", 0, accepted, running),
 			notified(true, protocol.JobRunning)}, "the gate never accepted"},
 		{"a client is notified of another end", []history{by("g1", 0, accepted, running, done, late),
 			notified(false, protocol.JobPartial)}, "had ended PARTIAL"},
@@ -96,19 +96,19 @@ func TestDependenciesComeFirst(t *testing.T) {
 	}
 	historyTests{
 		{"one after the other", []history{waits, first, other, moved("wf", dispatched), opened}, ""},
-		{"opened before one is done", []history{waits, first, moved("other", dispatched, running), opened},
+		{"opened while a dependency runs", []history{waits, first, moved("other", dispatched, running), opened},
 			"was opened while other, which it waits for, was RUNNING"},
-		{"dispatched before one has begun", []history{waits, first, moved("wf", dispatched)},
+		{"dispatched before a dependency has begun", []history{waits, first, moved("wf", dispatched)},
 			"became DISPATCHED while other, which it waits for, was PENDING"},
-		{"started though one failed", []history{waits, first, moved("other", failed), opened}, "was FAILED"},
-		{"skipped as one failed", []history{waits, first, moved("other", failed), moved("wf", skipped)}, ""},
-		{"skipped for nothing", []history{waits, first, moved("wf", skipped)}, "was skipped"},
-		{"left its end", []history{moved("first", failed, running)}, "went from FAILED to RUNNING"},
+		{"opened after a failed dependency", []history{waits, first, moved("other", failed), opened}, "was FAILED"},
+		{"skipped: dependency failed", []history{waits, first, moved("other", failed), moved("wf", skipped)}, ""},
+		{"skipped without a failed dependency", []history{waits, first, moved("wf", skipped)}, "was skipped"},
+		{"runs again after failing", []history{moved("first", failed, running)}, "went from FAILED to RUNNING"},
 		{"ran before it was dispatched", []history{moved("first", running)}, "went from PENDING to RUNNING"},
-		{"came out of nowhere", []history{by("g1", 0, fact.WorkflowMoved{Job: "j1", Workflow: "wf",
+		{"moves from a state that it was not in", []history{by("g1", 0, fact.WorkflowMoved{Job: "j1", Workflow: "wf",
 			From: running, To: completed})}, "it was PENDING"},
 		{"a context grows", []history{by("g1", 0, version(1, 7), version(2, 8), version(2, 8))}, ""},
-		{"a version twice", []history{by("g1", 0, version(1, 7), version(1, 8))}, "of different content"},
+		{"one version, two digests", []history{by("g1", 0, version(1, 7), version(1, 8))}, "of different content"},
 		{"a version falls", []history{by("g1", 0, version(2, 7), version(1, 8))}, "comes after 2"},
 	}.test(t, func(*Audit) check.Invariant { return newDependenciesFirst() })
 }
@@ -117,9 +117,9 @@ func TestNodesStopInTimeAfterAShutdownRequest(t *testing.T) {
 	leaving := at(1, "w-a1", fact.Leaving{Waits: "1 attempt"})
 	gone := action{20 * time.Second, "w-a1", nil}
 	timedTests{
-		{"it goes", []action{leaving, gone, runUntil(60)}, ""},
-		{"it waits for nothing more", []action{leaving, at(30, "w-a1", fact.Leaving{}), runUntil(60)}, ""},
-		{"it stays", []action{leaving, runUntil(60)}, "w-a1 still runs"},
+		{"the node stops", []action{leaving, gone, runUntil(60)}, ""},
+		{"the node has no work left", []action{leaving, at(30, "w-a1", fact.Leaving{}), runUntil(60)}, ""},
+		{"the node keeps running", []action{leaving, runUntil(60)}, "w-a1 still runs"},
 	}.test(t, newLiveness)
 }
 
@@ -128,13 +128,13 @@ func TestAJobMayRunUntilItsExtendedDeadline(t *testing.T) {
 	counted := fact.Applied{Stream: stream, N: 1, Delta: ok(1), Cumulative: ok(1)}
 	runs := at(1, "g1", accepted, planned, counted)
 	timedTests{
-		{"though nothing was counted", []action{
+		{"extended though nothing was counted", []action{
 			at(1, "g1", accepted, planned), at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}),
 		}, "nothing was counted"},
 		{"until its extended deadline", []action{
 			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), runUntil(70),
 		}, ""},
-		{"no longer", []action{
+		{"beyond its extended deadline", []action{
 			runs, at(5, "g1", fact.Extended{Job: "j1", By: 30 * time.Second}), runUntil(99),
 		}, "is not terminal"},
 	}.test(t, newLiveness)

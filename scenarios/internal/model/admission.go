@@ -87,8 +87,8 @@ func (m *Model) checkSubmissions() (first error) {
 	return first
 }
 
-// checkSubmission judges the response to one submission. maxLag is the longest time that a cluster without faults
-// takes to respond. faults.netElapsed and faults.before measure time without the delays of nodes.
+// checkSubmission judges the response to one submission. maxLag is the longest time that a cluster without faults takes
+// to respond. faults.netElapsed and faults.before measure time, leaving out the time for which nodes were delayed.
 func (m *Model) checkSubmission(s *submission) error {
 	var earlier []*submission // other submissions with the same key
 	for _, other := range m.submissions {
@@ -148,7 +148,8 @@ func (s *submission) differs(from *submission) bool {
 	return !bytes.Equal(wire.Marshal(&one), wire.Marshal(&other))
 }
 
-// highestRate returns how many arrivals a second a job may have with some changes, if all of it runs at once.
+// highestRate returns the most arrivals a second that a job can have after the given changes, if all of its workflows
+// run at once.
 func highestRate(spec *protocol.JobSpec, changes []protocol.WorkflowChange) (sum float64) {
 	for _, w := range spec.Workflows {
 		p := &w.Plan

@@ -30,7 +30,8 @@ func (j *job) confirmedChanges(before time.Duration) (all []protocol.WorkflowCha
 }
 
 // mayBeLate reports whether nodes were delayed so much that a worker may have learned of a change after it was due.
-// maxLag is the longest time that an undelayed cluster needs to pass a change on.
+// maxLag is the longest time that an undelayed cluster needs to pass a change on. netElapsed is the time between two
+// moments, minus the delays of nodes.
 func (j *job) mayBeLate() bool {
 	return slices.ContainsFunc(j.changes, func(c *change) bool {
 		return j.faults.netElapsed(c.began, c.began+j.gate.Heartbeat) < maxLag

@@ -48,7 +48,8 @@ func (j *job) checkNotEarly(end *protocol.JobStatus) error {
 		return nil
 	}
 	ran := end.Elapsed - end.Waited
-	// A gate's clock has lost time, so the elapsed time may lack the time without a gate.
+	// If a gate's clock was behind or suspended, the elapsed time that the gate reports may be too short. Use the time
+	// that the model has observed, if that is longer.
 	if j.faults.gateSetBack && len(j.attempts) > 0 {
 		ran = max(ran, j.finalStatus().at-j.attempts[0].began)
 	}

@@ -33,7 +33,8 @@ type faults struct {
 
 	joined          []string      // the datacenters in which a manager has begun to lead
 	lastManagerJoin time.Duration // when the latest of those managers began to lead
-	// The range of epoch, by the wall clocks of all gates when they used their ledger.
+	// The lowest and the highest value that epoch would have by the wall clock of any gate, at the times when that gate
+	// used its ledger.
 	earliestEpoch, latestEpoch stats.Time
 	gateSetBack                bool // a gate has read its ledger with a clock that was behind, or was suspended
 	managerSuspended           bool
@@ -77,8 +78,8 @@ func (m *Model) DeclareAllFaults() { m.faults.declared = true }
 // ExpectRecovery promises that the script tells the model of every fault, by Disturb.
 func (m *Model) ExpectRecovery() { m.faults.declared, m.faults.aimed = true, true }
 
-// Disturb records that a worker crashes, leaves, or is cut off. Without a worker it records an interruption, which
-// retries, the ledger and adoption must hide completely: it may only cost time.
+// Disturb records that a worker crashes, leaves, or is cut off. If worker is empty, it records an interruption: a fault
+// that may only cost time, because retries, the ledger and the handover of jobs to a new manager must hide it.
 func (m *Model) Disturb(worker string) {
 	m.locked(func() {
 		if f := &m.faults; f.aimed {

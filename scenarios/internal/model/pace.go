@@ -15,8 +15,9 @@ import (
 )
 
 // checkPace requires that in a calm run, which has no faults, nothing takes longer than it must. The bounds in this
-// file allow for the constant maxLag, the longest time in which a calm cluster passes something through all of its
-// nodes.
+// file allow for the constant maxLag, the longest time that a message needs to pass through all nodes of a calm
+// cluster. They use faults.netElapsed, the time between two moments minus the delays of nodes, and job.endBounds, the
+// earliest and the latest time at which a job may have ended.
 func (j *job) checkPace() error {
 	end := j.finalStatus().value
 	if !j.faults.isFaultFree() || end == nil {

@@ -61,7 +61,8 @@ func (a *attempt) attachExample(s *load.Sample) {
 		return
 	}
 	e := example{
-		// A datacenter's name is also a token in its responses, so the URL has only a hash of the stream's name.
+		// The simulated responses also use a datacenter's name as a token. So that the URL does not contain a token, it
+		// has only a hash of the stream's name.
 		url:   fmt.Sprintf("/%x/%d", choice.HashString(0, a.Stream.String()), len(a.examples)),
 		ended: a.began + s.End.Sub(a.Start), took: s.End.Sub(s.Sent),
 	}

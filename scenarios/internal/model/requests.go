@@ -32,8 +32,8 @@ func (j *job) checkRequests() (first error) {
 // checkContent compares the requests of an attempt with the requests that its workflow specifies, filled with the
 // values that earlier workflows have provided. All attempts of a workflow must send the same content.
 func (j *job) checkContent(w *protocol.WorkflowSpec, a *attempt) error {
-	// Known says that the model can predict the content. It cannot if the submitter has moved to another team, which
-	// may add restrictions.
+	// The variable known says that the model can predict the content. It cannot if the submitter has moved to another
+	// team, which may add restrictions.
 	got, known := wire.Marshal(&a.Target), !j.submitted.changedTeam
 	if first := j.attemptsOf(w.Name, "")[0]; first != a {
 		if !bytes.Equal(got, wire.Marshal(&first.Target)) {
@@ -100,8 +100,9 @@ func describe(t *load.Target) string {
 	return fmt.Sprintf("%s (%d bytes with all settings)", text, len(wire.Marshal(t)))
 }
 
-// checkPlan requires that an attempt has its workflow's plan, split equally over the datacenters and there by cores,
-// and follows the changes that clients were told of, in their order.
+// checkPlan requires that an attempt has its share of its workflow's plan: the plan is split equally over the
+// datacenters, and within a datacenter by the cores of the shards. The attempt must also follow the changes of the plan
+// that clients were told of, in their order.
 func (j *job) checkPlan(w *protocol.WorkflowSpec, a *attempt) error {
 	whole, own := a.Plan, len(w.Plan.Shares)
 	share, shard := whole.Shares[own], whole.Shares[own+1]
@@ -150,8 +151,9 @@ func (j *job) datacentersOf() (names []string, sure bool) {
 // their gate.
 const registeredBy = 3 * time.Second
 
-// checkNumbers requires that no two arrivals have the same number, whichever changes of the plan their workers knew.
-// Only a successor may repeat some numbers: see Model.MayLoseTime.
+// checkNumbers requires that no two arrivals have the same number, even if their workers knew different changes of the
+// plan. Only a successor may repeat some numbers, and only if faults may have hidden from all nodes how long the load
+// has run (Model.MayLoseTime).
 func (j *job) checkNumbers(w *protocol.WorkflowSpec) (first error) {
 	type sending struct {
 		by *attempt

@@ -75,6 +75,8 @@ func (j *job) checkStatus(s *protocol.JobStatus) error {
 	if s.MaxWait != j.maxWait(true) {
 		err = equal("its longest wait", s.MaxWait, j.maxWait(false))
 	}
+	// Context is the version of the values that workflows provide to later workflows. It rises with each completed
+	// workflow.
 	return cmp.Or(err, equal("the version of its values", s.Context, completed),
 		equal("whether it counts requests apart", s.Requests != nil, iterations))
 }
@@ -170,6 +172,7 @@ func comparedLines(degraded []string) []string { return degraded[:min(len(degrad
 // checkQuery requires that the response to a status request shows the job as of the request, or later.
 func (j *job) checkQuery(q *query) error {
 	s := &q.status
+	// Criteria has the client's rules for judging the job. Known means that the gate already had the submitted job.
 	if !j.submitted.response.Known && s.Criteria != j.spec.Criteria {
 		return equal("its criteria", s.Criteria, j.spec.Criteria)
 	}

@@ -20,7 +20,7 @@ import (
 // attempt is what the target, the simulated service under load, has received from one run of a load engine.
 type attempt struct {
 	load.Assignment
-	node, worker, engine                string
+	node, worker, engine                string        // the names of the node, the worker and the engine
 	reliable                            bool          // the engine sends what is due, unless it returns an error
 	hasSteps                            bool          // the engine records the steps of iterations itself
 	began, ended                        time.Duration // in virtual time; ended is never until the engine returns
@@ -77,7 +77,8 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 		Assignment: given, node: e.Node, worker: e.Config.Name, engine: e.Name, reliable: e.Reliable,
 		ended: never, beginEvent: m.eventNow(e.Node), lastSendEvent: m.eventNow(e.Node),
 	}
-	if m.faults.world != nil { // over TCP the model has no clock: all its times are 0
+	// World is nil if the nodes run over real TCP. The model then has no clock, and all its times are 0.
+	if m.faults.world != nil {
 		a.began = m.faults.now() - env.Now().Sub(given.Start)
 	}
 	// equal returns an error, which names the setting, if the two values differ.

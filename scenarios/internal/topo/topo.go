@@ -53,7 +53,9 @@ func Worker(dc, i int) string { return "w-" + string(rune('a'+dc)) + strconv.Ito
 // Client names a client.
 func Client(i int) string { return "c" + strconv.Itoa(i+1) }
 
-// Shape is the number of nodes of each role. scenarios.Shape documents the fields.
+// Shape is the number of nodes of each role. Workers and Standbys count per datacenter, and Cores per worker. Gates is
+// the number of gates that share a ledger; 0 means one gate on its own. Disk gives that single gate a ledger on a disk,
+// and Certificates gives every node a certificate.
 type Shape struct {
 	Datacenters, Workers, Standbys, Gates int
 	Cores                                 uint32

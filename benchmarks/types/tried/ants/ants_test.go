@@ -18,5 +18,5 @@ func TestAnts(t *testing.T) {
 		return p
 	},
 		(*ants.Pool).Submit, (*ants.Pool).Tune, (*ants.Pool).Running, (*ants.Pool).Reboot,
-		(*ants.Pool).ReleaseTimeout, ops.Last((*ants.Pool).Release), ops.AnyResult())
+		(*ants.Pool).ReleaseTimeout, ops.Last((*ants.Pool).Release), ops.AnyResult()) // Last: called at most once
 }

@@ -14,7 +14,7 @@ func TestQueuedOutputWaitsForNoReaderAndKeepsItsOrder(t *testing.T) {
 	c.QueueOutput()
 	c.Printf("progress\n")
 	c.Problem(errors.New("a problem"))
-	c.StopDropping()
+	c.StopDropping() // from here on, text is never dropped, even if the queue is full
 	go func() {
 		c.Flush()
 		pipe.Close()

@@ -247,6 +247,8 @@ func (s *search) run(next ratesearch.Decision) error {
 		taken.Processors = min(1, (processorTime()-used).Seconds()/next.Length.Seconds()/float64(runtime.NumCPU()))
 	}
 	step, row := taken.Measure()
+	// Repeat a step that has passed (its slow or failed requests, Bad, are within the limit) if its iterations have
+	// turned out to take longer than assumed.
 	if journey := taken.LongerJourney(); journey > 0 && step.Bad <= step.Allowed {
 		return s.discard(took, journey)
 	}

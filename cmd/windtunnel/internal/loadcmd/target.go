@@ -109,7 +109,7 @@ func startTarget(c *commandIO, report output) (*targetProcess, error) {
 	if report.path != "" {
 		command.Args = append(command.Args, "--report", report.path)
 	}
-	// Os.Stderr is a file, not a pipe to this process, so it stays writable after this process has ended.
+	// os.Stderr is a file, not a pipe to this process, so it stays writable after this process has ended.
 	command.Stderr = os.Stderr
 	command.SysProcAttr = ownGroup() // Ctrl-C must not end the target before the requests in transit have arrived
 	stdin, err := command.StdinPipe()

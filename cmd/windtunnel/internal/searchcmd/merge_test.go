@@ -143,7 +143,7 @@ func TestFindingsAreComparedWithTheLastMerge(t *testing.T) {
 		return merged
 	}
 	type want = map[string]shards.Status
-	const a, b = "stale-level", "two-takers" // Both exist also in a night that does not search them.
+	const a, b = "stale-level", "two-takers" // names of real scenarios, so they exist even if not searched
 	first := next(exitcode.Failed, want{"twice": shards.New}, breaks(a, twice)).Findings[0]
 	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.New}, breaks(a, twice), breaks(b, lost))
 	next(exitcode.Failed, want{"twice": shards.Known, "<lost>": shards.Known}, breaks("other")) // nothing is replayed

@@ -48,7 +48,7 @@ type SimCommand struct {
 	simReports
 
 	incidentState *incidentSearch // the search around a real job's incident; nil without --incident
-	minShrinkRuns int             // see findings.Pipeline
+	minShrinkRuns int             // the minimum number of runs for shrinking a failure
 }
 
 // Help returns what --help prints besides the flags.

@@ -50,6 +50,7 @@ func (s *simFailures) replaySavedFiles(searched []explore.Scenario) []error {
 		return !isTest && unknown != nil && !incidents.IsID(name) &&
 			!slices.ContainsFunc(searched, func(scenario explore.Scenario) bool { return scenario.Name == name })
 	})
+	// guided describes the runs that are stored in the folder's guided.jsonl, and how to repeat them.
 	guided, err := campaign.DescribeGuided(s.Out)
 	if err != nil {
 		s.c.Problem(err)
@@ -129,7 +130,7 @@ func (s *simFailures) finish(body explore.Body, report explore.Report) (all []ca
 			Cause: *c.Story.Outcome.Failure, Times: c.Times, Known: c.Known, File: c.Path, Story: c.Story.Text(),
 			Annotated: s.GitHub && slices.Contains(s.announced, c),
 		}
-		if c.Reported { // Finish has shrunk this cause, so its report is due
+		if c.Reported { // Finish has shrunk this cause, so its report must be printed now
 			f.Story = s.print(c)
 		}
 		if c.Known {

@@ -21,9 +21,9 @@ func restartWithDetector(c *console.Console) error {
 	return exitcode.With(exitcode.NotStarted, err)
 }
 
-// replayable returns the kept failures that were found with the same setting of --race as this search has. Runs with
-// and without --race have different checks and steps, so a failure would wrongly seem to be gone under the other
-// setting.
+// replayable filters the failure files that earlier searches have kept. It returns the failures that were found with
+// the same setting of --race as this search has. Runs with and without --race have different checks and steps, so a
+// failure would wrongly seem to be gone under the other setting.
 func (s *simFailures) replayable(kept []findings.Kept) []findings.Kept {
 	remedy := "search with --race"
 	if s.Race {

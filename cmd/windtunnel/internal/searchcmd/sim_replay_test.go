@@ -46,6 +46,7 @@ func TestCampaignWritesAndPrintsTheShrunkFailure(t *testing.T) {
 	require.Contains(t, problems.String(), "replay: windtunnel replay "+textfmt.ShellQuote(paths[0])+"\n")
 	file, err := explore.ReadFile(paths[0])
 	require.NoError(t, err)
+	// The only choice that matters delays the task "read" of the node n1. Its value 3 stands for 10 ms.
 	require.Equal(t, explore.Choices{"stall n1#0/read 1": 3}, file.Choices)
 	answer, err := explore.Replay(file, scenario.Body)
 	require.NoError(t, err)

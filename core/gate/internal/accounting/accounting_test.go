@@ -69,6 +69,9 @@ func (b *rig) pushClosed(t *testing.T, after time.Duration, level backpressure.L
 	return next
 }
 
+// A mark is the gate's acknowledgement of a stream's entries: Durable is the last entry that it has, and Want an entry
+// that it misses. Each case follows entry 1. The entry "ahead" skips a number, "broken" goes back in the plan, and
+// "unknown" belongs to a stream that was never opened.
 func TestTheMarkOfEachKindOfEntry(t *testing.T) {
 	final, broken, unknown := entry(2, 0), entry(2, 0), entry(1, 0)
 	final.Final, broken.Position, unknown.Stream.Shard = true, 0, 1
@@ -96,8 +99,7 @@ func TestTheMarkOfEachKindOfEntry(t *testing.T) {
 	}
 }
 
-// A mark is the gate's acknowledgement of a stream's entries. A rare branch withholds the marks for new entries, but an
-// entry that is sent again gets its mark.
+// A rare branch withholds the marks for new entries, but an entry that is sent again gets its mark.
 func TestOnlyTheFirstMarksMayBeWithheld(t *testing.T) {
 	b := newRig(t, "gate/withholds-first-marks")
 	require.Empty(t, b.apply(start, entry(1, 0)))

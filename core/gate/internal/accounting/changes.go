@@ -8,6 +8,7 @@ import (
 )
 
 // Change sets the changes of a workflow's plan, such as a new rate or a pause, in all attempts that are already opened.
+// An opening is the gate's record of such an attempt, with its plan.
 func (a *Accounting) Change(workflow string, changes []load.Change) {
 	for i := range a.openings {
 		if o := &a.openings[i]; o.stream.Workflow == workflow {
@@ -56,6 +57,7 @@ func (a *Accounting) Replan(p *stats.Plan, last stats.Stream) {
 	if !o.plan.Changed() || o.plan.Closed {
 		return
 	}
+	// Outdated says that the last attempt has finished without learning of a plan change.
 	p.Arrivals, p.Outdated = o.plan.Arrivals(), account.Final && int(o.followed.Changes) < len(o.plan.Changes)
 	switch {
 	case account.Final && last.Attempt == 1:

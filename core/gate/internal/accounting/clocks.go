@@ -71,7 +71,9 @@ func (a *Accounting) WorkerClockLag() (behind time.Duration, known bool) {
 // gate.
 func (a *Accounting) BehindAtMost() time.Duration { return a.clock.behind }
 
-// Reading converts a reading of the job's clock to the window clock, by which managers number windows.
+// Reading converts a reading of the job's clock to the window clock, by which managers number windows. A reading is the
+// earliest and the latest time that the clock may have shown when a heartbeat arrived. Its field Measured says that the
+// time does not depend on the wall clock of a gate that has taken the job over.
 func (a *Accounting) Reading(r jobclock.Reading) jobclock.Reading {
 	if a.clock.state == confirmed {
 		r.Earliest, r.Latest = a.clock.at(r.Earliest), a.clock.at(r.Latest)

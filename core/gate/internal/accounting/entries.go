@@ -42,7 +42,8 @@ func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (mark
 	}
 	if times, through := a.collector.Evicted(); times > evicted {
 		a.config.Note(fact.WindowsEvicted{Job: a.job, Count: times - evicted, Through: through})
-		// Due means that closed windows wait to be pushed. PushClosed sets it again if a closed window is left.
+		// a.due means that closed windows wait to be pushed to clients. The eviction may have removed them all;
+		// PushClosed sets a.due again if a closed window is left.
 		a.due = false
 	}
 	// a.measured has the totals after the warm-up. core.Publish declares a value immutable, so that other tasks may

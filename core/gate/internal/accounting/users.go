@@ -46,10 +46,11 @@ func (a *Accounting) PlanUsers(p *stats.Plan, plan load.Plan, last stats.Stream)
 	}
 	resumed := plan.Duration
 	for stream := last; stream.Attempt > 0; stream.Attempt-- {
+		// account has the gate's counts for the attempt's entries.
 		o, account := a.openings.of(stream), a.Of(stream)
 		p.UserTimeStalled += min(o.followed.Stalled, p.UserTime)
 		p.LongestStall = max(p.LongestStall, o.followed.LongestStall)
-		began := max(o.from, o.began)
+		began := max(o.from, o.began)                          // the later of its opening and its start
 		isKnown := o.followed.Reached > 0 || account.Last == 0 // ledgers of early releases lack Reached
 		if account.Closed && !account.Final && isKnown {
 			p.UserTimeLost += usertime.Between(plan, max(began, o.followed.Reached), resumed)

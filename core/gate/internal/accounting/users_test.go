@@ -11,8 +11,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 )
 
-// openUsers adds a stream to a new rig, with a plan of two users for a minute, and applies its entry of the tenth
-// second. iterations is the limit for each user, or 0. f is the progress that the entry reports.
+// openUsers returns a new test fixture (rig) with one stream, whose plan has two users for a minute. It applies the
+// entry that the stream reports after ten seconds. iterations is the limit for each user, or 0. f is the progress that
+// the entry reports.
 func openUsers(t *testing.T, iterations uint32, f stats.Followed) (*rig, stats.Stream, load.Plan) {
 	// shard, source (a worker) and start (a time) are the fixtures of this package's tests.
 	b, users := newRig(t), shard
@@ -57,7 +58,7 @@ func TestIterationsContinueOnlyIfTheirCountsAreKnown(t *testing.T) {
 		"a handover":          {done, 1, 9},
 		"a crash":             {"", 0, 0},
 		"no counts":           {"", 1, 0},
-		"some entries lacked": {done, 2, 0},
+		"entries are missing": {done, 2, 0},
 	} {
 		b, stream, _ := openUsers(t, 5, stats.Followed{Done: c.done})
 		_, _, err := b.Close(stream, source, start.Add(11*time.Second), 0, "left")

@@ -14,9 +14,9 @@ import (
 // share is a workflow's part in one datacenter; any single share is smaller than this limit.
 const maxAdoption = core.DefaultMessageLimit / 2
 
-// apply sends the job's state in a datacenter to the new manager, which owns the shares from here on. Shares with a
-// complete result are left out: the new manager does not know how they ended, so it could only make their results
-// worse.
+// apply sends the new manager of a datacenter the state of the job in that datacenter. That manager owns the shares
+// from here on. Shares with a complete result are left out: the new manager does not know how they ended, so it could
+// only make their results worse.
 func (e ManagerReplaced) apply(j *Job) {
 	manager := j.now.Managers[e.Datacenter]
 	// The deadline is sent as the time that is left. Token is the fencing token of every job.
@@ -26,6 +26,7 @@ func (e ManagerReplaced) apply(j *Job) {
 	}
 	j.refreshWhole() // sets x.whole for each share whose result and entries have all arrived
 	for _, x := range j.shares {
+		// x.split is the division of the share into shards; it is nil until a manager has divided the share.
 		if x.datacenter == e.Datacenter && x.split != nil && x.whyRefused == "" && !x.whole {
 			x.manager = manager.Incarnation
 			adopt.Shares = append(adopt.Shares, j.adoptedShare(x))
@@ -77,6 +78,7 @@ func (j *Job) adoptedShare(x *share) protocol.AdoptedShare {
 			a.Elapsed, a.Ahead, a.Done = elapsed, j.accounting.Ahead(stream), plan.Done
 		}
 		if a.Closed {
+			// Next says that a successor may run the rest of the plan, and Left for how long the plan still has load.
 			a.Next, a.Left = j.mayHaveSuccessor(stream)
 		}
 		out.Attempts = append(out.Attempts, a)

@@ -42,7 +42,7 @@ func (j *Job) cancel(reason string) {
 	j.effects.Unstored = unstored
 }
 
-// apply handles a cancellation that other nodes have kept because no gate could store it.
+// apply handles a Stop, the event for a cancellation that other nodes have kept because no gate could store it.
 func (e Stop) apply(j *Job) {
 	if j.stage < Stopping {
 		j.takeCancel(cmp.Or(e.Reason, "by its client"))

@@ -56,7 +56,9 @@ func (j *Job) correctSkew(behind time.Duration, until stats.Time) {
 	if d := &j.countdown; d.runs && d.since <= until {
 		d.since = min(d.since.Add(change), j.now.Time)
 	}
-	if certain > 0 { // A successor may skip load, but must never repeat load. For a clock that lags, see catchUp.
+	// Move the attempts' opening times only by the certain part of the change: a successor may skip load, but must
+	// never repeat load. If the job's clock lags instead, Job.catchUp corrects the attempts.
+	if certain > 0 {
 		j.accounting.Postpone(until, certain, j.now.Time)
 	}
 }
@@ -70,9 +72,9 @@ func (j *Job) unconfirmedTime() time.Duration {
 	return max(j.accounting.BehindAtMost()-j.skew, 0)
 }
 
-// loadEndedBy returns until when the load of a workflow that ends now counts toward the deadline. If the gate has all
-// of the workflow's entries, and no entry has arrived since the restart, then the load had ended before the gate's
-// downtime.
+// loadEndedBy is called when a workflow ends. It returns the time until which the workflow's load counts toward the
+// deadline. If the gate has all of the workflow's entries, and no entry has arrived since the restart, then the load
+// had ended before the gate's downtime.
 func (j *Job) loadEndedBy(w *workflow) stats.Time {
 	for _, x := range w.all() {
 		for stream := range x.streams {

@@ -55,7 +55,8 @@ func (j *Job) left() time.Duration {
 	return j.spec.Deadline + j.extended.sum - j.countdown.at(j.now.Time)
 }
 
-// age returns how long ago the job was accepted.
+// age returns how long ago the job was accepted. j.missedAge is the time that the job's clock has missed, as during a
+// suspension of the machine.
 func (j *Job) age(at stats.Time) time.Duration { return at.Sub(j.acceptedAt) + j.missedAge }
 
 // waited returns the total time that the job has waited in the queue until at. j.skew is how far the job's clock is
@@ -148,8 +149,8 @@ func (j *Job) overdue(w *workflow) string {
 	return fmt.Sprintf("no result within the result wait of %v", j.spec.ResultWait)
 }
 
-// whyCut returns why a datacenter has stopped a workflow's load early without a request of the gate. A stop in the last
-// tenth of the deadline counts as a timeout, because the datacenter's clock may run fast.
+// whyCut returns why a datacenter has stopped a workflow's load early, although the gate has not asked it to. A stop in
+// the last tenth of the deadline counts as a timeout, because the datacenter's clock may run fast.
 func (j *Job) whyCut(w *workflow) string {
 	if j.left() > j.spec.Deadline/10 {
 		return "its load was stopped early"
@@ -285,7 +286,7 @@ func (j *Job) stuckAt(w *workflow) stats.Time {
 		next = max(next, j.position(w)) // a worker that learned of a change late may be ahead, and waits
 	}
 	switch {
-	case plan.Closed:
+	case plan.Closed: // a closed model: the plan has a number of users instead of a rate
 		since = began.Add(plan.NextIteration(since.Sub(began)))
 	case next < plan.Arrivals():
 		since = max(since, began.Add(plan.At(next)))

@@ -31,6 +31,7 @@ func TestResultsAreWaitedForUntilTheLastIterationsCanHaveEnded(t *testing.T) {
 // While no message arrives, a job rarely checks its progress. The stuck timeout, which limits the time without
 // progress, must count from the end of the backpressure level REJECT, not from the last check before that.
 func TestTheStuckTimeoutCountsFromTheEndOfReject(t *testing.T) {
+	// runningJob returns a test rig with a running job. b.world is what the job knows about its gate.
 	b := runningJob(t, func(p *Plan) { p.Spec.Stuck, p.Spec.Deadline = time.Minute, time.Hour })
 	b.world.Level = backpressure.Reject
 	b.stepAndTick()

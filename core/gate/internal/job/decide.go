@@ -112,7 +112,9 @@ func (j *Job) end() {
 	if j.stage == Stopping {
 		state, reason = j.ending.state, joinReasons(j.ending.reason, reason)
 	}
-	if j.stage != Stopping || j.restoredAt != 0 { // the gate's predecessor may not have reached every manager
+	// Tell the managers of the end. A stopping job has done so already, but if it was restored from the ledger, the
+	// previous gate may not have reached every manager.
+	if j.stage != Stopping || j.restoredAt != 0 {
 		j.sendEnd(state, (*share).isInvolved)
 	}
 	j.endedAt = j.now.Time

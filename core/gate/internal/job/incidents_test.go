@@ -177,7 +177,7 @@ func TestAShareThatCannotBeOpenedIsGivenUp(t *testing.T) {
 		b := accepted(t, nil)
 		split := b.split()
 		damage(b, &split)
-		b.stepAndTick(Turn{split.Share}, split)
+		b.stepAndTick(Turn{split.Share}, split) // Turn says that the gate is about to dispatch the share.
 		require.Equal(t, protocol.JobFailed, b.state)
 		require.Contains(t, b.message, want)
 		require.Contains(t, b.degraded[0], want)

@@ -86,8 +86,8 @@ type Job struct {
 	history               history                   // the record of outages, from which a run can be reproduced
 
 	pause     jobPause
-	skew      time.Duration // how far the job's clock is ahead of the workers' clock, as last applied to the deadline
-	missedAge time.Duration // how much of the job's age its clock has missed, as during a suspension; never negative
+	skew      time.Duration // how far the job's clock is ahead of the workers' clock; the deadline allows for this
+	missedAge time.Duration // time that the job's clock has missed, as while its gate was suspended; never negative
 
 	// These fields are derived from the plan.
 	id         string

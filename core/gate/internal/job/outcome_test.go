@@ -28,14 +28,13 @@ func TestVerdictOnAWorkflow(t *testing.T) {
 		{"nothing in", []share{open, open}, false, protocol.EndUnknown, false},
 		{"one is waited for", []share{done, open}, false, protocol.EndUnknown, false},
 		{"one waited for, one refused", []share{refused, open}, false, protocol.EndUnknown, false},
-		{"all whole", []share{done, done}, false, protocol.EndCompleted, true},
+		{"all completed", []share{done, done}, false, protocol.EndCompleted, true},
 		// Lost shards show in the counts, but do not change the verdict.
-		{"all whole, lost shards are for the books", []share{done, whole(protocol.EndStopped)}, false,
+		{"all in, one with lost shards", []share{done, whole(protocol.EndStopped)}, false,
 			protocol.EndCompleted, true},
-		// One datacenter has lost all of its shards; in the next case, both datacenters have.
-		{"a datacenter lost all of its", []share{done, whole(protocol.EndLost)}, false,
+		{"one datacenter lost all its shards", []share{done, whole(protocol.EndLost)}, false,
 			protocol.EndStopped, true},
-		{"both did", []share{whole(protocol.EndLost), whole(protocol.EndLost)}, false,
+		{"both lost all their shards", []share{whole(protocol.EndLost), whole(protocol.EndLost)}, false,
 			protocol.EndFailed, true},
 		{"all failed", []share{failed, failed}, false, protocol.EndFailed, true},
 		{"one failed", []share{failed, done}, false, protocol.EndStopped, true},
@@ -72,7 +71,7 @@ func TestStateOfAJobFromItsWorkflows(t *testing.T) {
 		{"some were skipped", []protocol.EndState{completed, protocol.EndSkipped}, false,
 			protocol.JobPartial},
 		// The second workflow was skipped because the first has failed.
-		{"what failed had others skipped", []protocol.EndState{failed, protocol.EndSkipped}, false,
+		{"one failed, and its dependent was skipped", []protocol.EndState{failed, protocol.EndSkipped}, false,
 			protocol.JobFailed},
 		{"nothing in time", []protocol.EndState{lost, lost}, true, protocol.JobTimeout},
 		{"nothing could run", []protocol.EndState{lost}, false, protocol.JobFailed},

@@ -19,13 +19,13 @@ const recordRevision = 1
 // history keeps the incident record of a job: the outages and other events from which the simulator can reproduce a
 // real run. No decision depends on it, and a change of it never causes a write to the ledger by itself.
 type history struct {
-	record *incident.Record // views share it, so it is replaced and never changed
+	record *incident.Record // shared with the job's Views (snapshots), so it is replaced and never changed
 	terms  []uint64         // the managers' terms, in the order of the datacenters; 0: no manager was seen
 
 	// The remaining fields are not stored in the ledger.
 	acceptedAt stats.Time
 	pushed     *incident.Record      // the record that clients have
-	profiles   []*ManagerProfile     // for each datacenter, the last profile whose absences were recorded
+	profiles   []*ManagerProfile     // for each datacenter, the last profile whose Absences were recorded
 	reportedAt map[uint64]stats.Time // by worker incarnation: the latest time that its entries cover
 	loadUntil  stats.Time            // the end of the newest window of which entries have arrived
 }
@@ -159,7 +159,8 @@ func (h *history) track(kind incident.Kind, datacenter string, holds bool, at in
 	}
 }
 
-// overlapping returns the index of an event of some kinds that overlaps e, and is about the same node; or -1.
+// overlapping returns the index of an event that has one of the given kinds, overlaps e in time, and is about the same
+// node as e. It returns -1 if there is none.
 func (h *history) overlapping(e incident.Event, kinds ...incident.Kind) int {
 	return slices.IndexFunc(h.record.Events, func(o incident.Event) bool {
 		return o.Datacenter == e.Datacenter && o.Worker == e.Worker && slices.Contains(kinds, o.Kind) &&

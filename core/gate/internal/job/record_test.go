@@ -19,7 +19,7 @@ func (b *rig) lead(term uint64, profile ManagerProfile) {
 	b.world.Managers["dc"] = Manager{Incarnation: term, Term: term, Edition: protocol.Edition, Profile: &profile}
 }
 
-// The record of this file is the job's incident record (package incident): the notable events while the job has run.
+// In this file, "the record" is the job's incident record (package incident): the notable events while the job has run.
 func TestTheRecordHasEachEventOnceAlsoAfterARestart(t *testing.T) {
 	b := runningJob(t, func(p *Plan) { p.Spec.Workflows[0].Plan.Duration = 30 * time.Second })
 	b.lead(1, ManagerProfile{})

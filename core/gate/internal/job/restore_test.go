@@ -26,7 +26,7 @@ func TestAJobStoredByTheFirstReleaseHasItsDeadlineFromItsStart(t *testing.T) {
 // During a rolling upgrade, a gate of an older version may become the leader.
 func TestAGateDoesNotContinueAJobThatItWouldRunDifferently(t *testing.T) {
 	b := runningJob(t, nil)
-	b.plan.Edition = protocol.Edition + 1
+	b.plan.Edition = protocol.Edition + 1 // Edition is the version of the job format
 	_, err := Restore("j", b.plan, wire.Marshal(b.Job), nil, b.config, start)
 	require.ErrorIs(t, err, errLaterVersion)
 }
@@ -126,7 +126,7 @@ func (b *rig) restartAt(now stats.Time) {
 	b.stepAndTick(Resume{StoredAt: storedAt})
 }
 
-// Between two workflows no entry tells the gate that its clock is wrong.
+// Between two workflows, no worker sends entries (statistics), from which the gate could learn that its clock is wrong.
 func TestAWrongClockEndsNoJobBetweenTwoWorkflows(t *testing.T) {
 	for name, resultIsStored := range map[string]bool{"after the result": true, "before the result": false} {
 		t.Run(name, func(t *testing.T) {

@@ -45,6 +45,7 @@ func goodPlan() *Plan {
 
 // accepted returns a job whose first workflows are queued. change may be nil.
 func accepted(t require.TestingT, change func(*Plan)) *rig {
+	// Stored and Delivered are push numbers. With the maximum, every push counts as stored and delivered.
 	b := &rig{t: t, plan: goodPlan(), pushes: map[uint64]pushlog.Record{}, world: Now{
 		Time: start, Stored: math.MaxUint64, Delivered: math.MaxUint64,
 		Managers: map[string]Manager{"dc": {Incarnation: 1, Term: 1, Edition: protocol.Edition}},

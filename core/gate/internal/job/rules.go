@@ -92,6 +92,7 @@ func (j *Job) CheckTick(r *duty.Rules) (due stats.Time) {
 		r.Fail("the deadline of a job counts while its load runs", "job %s: the deadline counts: %v, load runs: %v",
 			j.id, j.countdown.runs, j.isRunning())
 	}
+	// A job in the stage Kept has ended, and the ledger must have all of it.
 	if j.stage == Kept && !j.isStored() {
 		r.Fail("the retention of a job begins when it is stored", "job %s is kept with push %d stored, expected %d",
 			j.id, j.now.Stored, j.accounting.Pushes.Last())

@@ -117,7 +117,8 @@ func (e Queued) apply(j *Job) {
 	j.pushStatus()
 }
 
-// apply marks a share as dispatched, and responds with the Dispatch message for its manager.
+// apply handles a share's turn in the queue: it marks the share as dispatched, and responds with the Dispatch message
+// for its manager.
 func (e Turn) apply(j *Job) {
 	if j.stage != Active {
 		j.answer(nil, ErrNotActive)

@@ -40,7 +40,8 @@ func TestTheShardsOfASplitMustAddUpToTheShare(t *testing.T) {
 }
 
 func TestSharesAreEqualPartsOfThePlan(t *testing.T) {
-	// accepted returns a rig with a job whose first workflows are queued. Its function may change the job's plan.
+	// accepted returns a test fixture with a job whose first workflows are queued. The function that is passed to it
+	// may change the job's plan.
 	b := accepted(t, func(p *Plan) { p.Spec.Datacenters = []string{"dc-a", "dc-b", "dc-c"} })
 	total := uint64(0)
 	for i, x := range b.workflows[0].all() {

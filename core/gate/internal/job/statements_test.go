@@ -28,6 +28,7 @@ func TestVerdictsOnASecondResult(t *testing.T) {
 		want   verdict
 		holds  bool // the second result replaces the first
 	}{
+		// verdictNetwork means that the network has duplicated one transmission.
 		{"the same sending", func() protocol.Result { return first }, verdictNetwork, false},
 		{"the same, sent again", func() protocol.Result { return resultOf(3, 2, protocol.EndCompleted) },
 			verdictDuplicate, false},
@@ -35,6 +36,8 @@ func TestVerdictsOnASecondResult(t *testing.T) {
 			verdictChanged, true},
 		{"an earlier statement", func() protocol.Result { return resultOf(2, 1, protocol.EndFailed) },
 			verdictSuperseded, false},
+		// The next two results come from a later and from an earlier manager of the datacenter. The last result has the
+		// fencing token of an earlier gate.
 		{"of the manager's successor", func() protocol.Result {
 			r := resultOf(1, 1, protocol.EndLost)
 			r.Incarnation = 3

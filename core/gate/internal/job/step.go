@@ -27,7 +27,7 @@ type Now struct {
 	Failure   error              // why the ledger cannot be written, or nil
 	Outage    time.Duration      // total time that the ledger has failed since this gate took the job
 
-	// Only for the incident record.
+	// The following fields are used only for the job's record of incidents, such as outages.
 	Silent          []Silence  // the managers of the job that are absent
 	Outages         []Outage   // latest outages of the gate and its ledger; they may predate the job
 	PredecessorSeen stats.Time // the last sign of life of the previous gate
@@ -137,7 +137,7 @@ func (j *Job) transition() (changed bool) {
 	if changed || j.stage != Active || j.mayBeOverdue() {
 		return changed
 	}
-	j.requeue()
+	j.requeue()                         // queues the workflows whose dispatch was under way at the previous gate
 	return j.queueReady() || j.extend() // extend extends the deadline if it is near and the job makes progress.
 }
 
@@ -208,8 +208,9 @@ func (e Shutdown) apply(j *Job) {
 	j.answer(&protocol.Taken{}, nil)
 }
 
-// cannotPromise returns why no request can get a response now, or nil. A response needs no write if the job has ended
-// and is fully stored, and the ledger is not shared with other gates.
+// cannotPromise returns an error if no request can get a response now, because the ledger cannot store what the
+// response would promise. A response needs no write if the job has ended and is fully stored, and the ledger is not
+// shared with other gates.
 func (j *Job) cannotPromise() error {
 	if j.now.Failure == nil || !j.config.SharedLedger && j.stage >= Ended && j.isStored() {
 		return nil

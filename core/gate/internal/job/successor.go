@@ -12,7 +12,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// checkToken refuses a request whose fencing token is stale.
+// checkToken refuses a request whose fencing token is stale. The constant Token is the current token of every job.
 func (j *Job) checkToken(token uint64) error {
 	if token < Token {
 		return rpc.Errorf(rpc.NotOwner, "token %d is stale, job %s has %d", token, j.id, Token)

@@ -118,7 +118,8 @@ func (j *Job) notePushError(err error) {
 // maxDegraded bounds JobStatus.Degraded, which every push of a status carries.
 const maxDegraded = 100
 
-// noteDegraded adds a line to JobStatus.Degraded. Lines beyond the bound are only counted.
+// noteDegraded adds a line to JobStatus.Degraded, which tells the user what the job has lost, such as a worker. Lines
+// beyond the bound are only counted.
 func (j *Job) noteDegraded(text string) {
 	if len(j.degraded) < maxDegraded-1 {
 		j.degraded = append(j.degraded, text)

@@ -90,7 +90,8 @@ func TestManagersOfAWaitingJobGetItsDeadlineTwicePerDeadline(t *testing.T) {
 	require.Equal(t, 1, b.deadlinesSent(), "the previous gate may not have sent the deadline")
 }
 
-// Each case names what is due next. "attendance" is the check whether any client still follows the job.
+// Each case names what is due next. "attendance" is the check whether any client still follows the job, and "being
+// stuck" is the check whether a workflow has stopped making progress.
 func TestATickWakesAtTheNextThingThatIsDue(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*Plan)

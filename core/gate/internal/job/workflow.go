@@ -20,7 +20,7 @@ type workflow struct {
 	openedBehind time.Duration     // how far the clock of the workers was behind openedAt
 	end          protocol.EndState // set once the workflow is decided, that is, its outcome is final
 	timedOut     bool              // the workflow was decided because time was up
-	firstWholeAt stats.Time        // when the first share became whole, which began phaseCompleting
+	firstWholeAt stats.Time        // when the first share became whole (see share.whole); phaseCompleting began then
 	revision     uint64            // revision of the aggregated result; 0 until there is one
 	shares       []share
 
@@ -53,7 +53,7 @@ type share struct {
 	attempts   []uint64        // number of each shard's current attempt; empty until attempts are opened
 	// The datacenter's latest result.
 	statement
-	whole    bool // the result names the current attempts, and each has its final entry or is closed
+	whole    bool // the result covers the current attempts, and each has sent its final entry or is closed
 	included bool // the workflow's aggregated result includes this share
 
 	// Not stored.

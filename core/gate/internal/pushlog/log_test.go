@@ -208,7 +208,8 @@ func TestAResultThatIsTooLargeForAMessageKeepsItsSums(t *testing.T) {
 }
 
 // Whenever a log is stored, the restored log gives every client the same pushes and gaps, and no needless record stays
-// in the store.
+// in the store. Changes returns the records to write since its previous call, and Removal the records that delete the
+// whole log. An empty record is a deletion.
 func TestARestoredPushLogAnswersTheSame(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := New("j", rapid.IntRange(1, 6).Draw(t, "bound"), 1<<20)
@@ -294,6 +295,7 @@ func TestALoggedResultLosesItsFailuresFirstAndItsWorkflowsLast(t *testing.T) {
 	}
 }
 
+// Count(n, through) returns how many pushes follow push n, up to the number through. A gap counts as one push.
 func TestTheByteLimitOfABatchIncludesItsGapAndCountMatchesAfter(t *testing.T) {
 	l := New("j", 3, 1<<20)
 	for range 5 {

@@ -62,8 +62,8 @@ func (r *Rules) check(q *Queue) {
 	}
 }
 
-// checkOrder checks that the job begins, which has its turn, may start before the job waits, which needs the same
-// cores.
+// checkOrder checks the order of two jobs that need the same cores: begins is about to start, and waits is left
+// waiting.
 func (r *Rules) checkOrder(q *Queue, begins, waits *Job) {
 	if begins.Priority < waits.Priority {
 		r.FailAs(inTurn, "a higher priority starts first", "job %s with priority %d starts before job %s with %d",

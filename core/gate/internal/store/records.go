@@ -40,7 +40,7 @@ func (g *Gate) Change() ledger.Change { return ledger.Change{Key: gateRecord, Va
 type Key struct {
 	Job               string
 	Digest            uint64 // the hash of the submission
-	Name, Owner, Team string // as in job.Plan
+	Name, Owner, Team string // the key itself, and the client that submitted the job, with its team
 }
 
 // KeyOf returns the key of a job.

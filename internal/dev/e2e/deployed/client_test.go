@@ -21,7 +21,7 @@ import (
 // command uses meanwhile.
 type client struct {
 	*cluster.Node
-	f       *fleet
+	f       *fleet // the simulated deployment of gates, managers and workers
 	out     string // the name of its results.json
 	ended   sync.Once
 	output  string
@@ -29,7 +29,8 @@ type client struct {
 	written []byte // the content of the file out, after the command has ended
 }
 
-// machines guards the fields clients and idle of every fleet.
+// machines guards two fields of every fleet: clients, the number of commands started, and idle, the machines whose
+// commands have ended.
 var machines sync.Mutex
 
 // launchAt starts a command that talks with the gates of a comma-separated list. job is the content of /job.yaml, if it

@@ -22,7 +22,7 @@ func TestTheRateOfAJobIsChanged(t *testing.T) {
 		rate float64
 	}{{"--rate=100/s", 100}, {"--pause", 0}, {"--resume", 100}, {"--rate=10/s", 10}} {
 		f.launch("set", id, c.flag).requireExit(0)
-		restarted(powerOff)(f.nodes["gate"])
+		restarted(powerOff)(f.nodes["gate"]) // cuts the gate's power, and starts it again
 		time.Sleep(6 * time.Second)
 		before := f.target.total()
 		time.Sleep(2 * time.Second)

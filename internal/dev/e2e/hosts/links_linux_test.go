@@ -26,7 +26,8 @@ var outages = []outage{
 	{"a manager to its only gate", 24 * time.Second, manager, []string{gate}},
 }
 
-// trial returns a check with two such outages, which begin at different phases of the heartbeats.
+// trial returns a test case with two such outages, which begin at different phases of the heartbeats. It runs in a
+// fleet, a load test cluster of real processes, whose shape says how it differs from the default cluster.
 func (o outage) trial(way direction) trial {
 	const recovery = 15500 * time.Millisecond
 	s := shape{standbyManagers: len(o.peers) - 1, roundTrip: 300 * time.Millisecond}

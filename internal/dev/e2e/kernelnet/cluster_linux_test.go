@@ -27,6 +27,7 @@ func clusterModel(t *testing.T) model {
 	require.NoError(t, err)
 	binary, output := filepath.Join(t.TempDir(), "machines.test"), filepath.Join(t.TempDir(), "logs")
 	require.NoError(t, o.Build(t.Context(), folder, ".", binary))
+	// The model of a sim.World is cheaper to run, so it predicts which seeds are worth a run of the cluster.
 	guide := worldModel(t)
 	run := func(s Schedule, seed uint64) (logs [2]Log) {
 		encoded, err := json.Marshal(s)

@@ -72,7 +72,7 @@ type router struct {
 	start time.Time
 
 	mu        sync.Mutex      // guards the fields below
-	forgotten map[uint16]bool // the connections that it drops from ForgetsAt on, by the client's port
+	forgotten map[uint16]bool // by client port, the connections from before ForgetsAt, which it drops from then on
 	delay     time.Duration   // the most by which the router has forwarded a packet too late
 }
 
@@ -128,7 +128,8 @@ type process struct {
 	stop   func()
 }
 
-// startProcess returns when the process waits for its Program.
+// startProcess starts the process of one side. It returns when the process waits for its Program, which tells it the
+// schedule to run.
 func startProcess(t *testing.T, side Side) *process {
 	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestOneSide$", side.String())
 	command.Stderr, command.Env = os.Stderr, append(os.Environ(), "GOMAXPROCS=1")

@@ -25,8 +25,8 @@ const module = "github.com/windtunnel/windtunnel"
 // only this checkout, as the latest version of our modules, and the module cache with all other modules.
 func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 	need.Compiler(t)
-	// byDefault leaves the plain run on, as users have it. The other environment turns it off, except in the full
-	// suite.
+	// byDefault leaves the plain run on, as users have it. The variable environment turns it off, unless the full test
+	// suite is running; need.AtFull returns its second argument in that case.
 	byDefault := append(userEnvironment(t), "WINDTUNNEL_NO_PLAIN=false")
 	environment := append(slices.Clip(byDefault), "WINDTUNNEL_NO_PLAIN="+need.AtFull("true", "false"))
 	install := exec.Command("go", "install", module+"/cmd/windtunnel@latest")
@@ -68,7 +68,8 @@ func newModule(t *testing.T, name string) string {
 // requires, too.
 const oldService = "internal/dev/e2e/manual/testdata/service"
 
-// adopt follows "Getting started" in oldService, whose requirements may gain only the module with assertions.
+// adopt follows the page "Getting started" in a copy of oldService. It checks that the only new requirement of that
+// module is windtunnel's module assert.
 func adopt(t *testing.T, environment []string) {
 	folder := t.TempDir()
 	require.NoError(t, os.CopyFS(folder, os.DirFS(oldService)))

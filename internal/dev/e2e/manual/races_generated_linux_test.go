@@ -28,7 +28,7 @@ import (
 const conflictingColumn = "no_advisory_lock"
 
 // These replacers prepare the JSON of a handler: for the usual search, which skips equivalent orders, and for brute
-// force. For brute force, each command of Redis follows a write without an effect.
+// force. For brute force, each Redis command is preceded by a write that changes nothing, so that it counts as a write.
 var (
 	usualSearch = strings.NewReplacer()
 	bruteForce  = strings.NewReplacer("spare", conflictingColumn, "REDIS ", `REDIS DEL nothing\n`)
@@ -193,11 +193,11 @@ func onSQLite(mode string) generatedServer {
 // These statements keep their cursor open until the handler ends.
 var cursorStatements = []string{"OPEN SELECT n AS spare FROM a", "OPEN SELECT n AS spare FROM b"}
 
-// generatedHandler is the type handler of testdata/generated.
+// generatedHandler describes what the service does for a request. It mirrors the type handler in testdata/generated.
 type generatedHandler struct {
 	Isolation  sql.IsolationLevel
 	Statements []string
-	Refusal    int           // the status if the first statement fails, unless it is 0
+	Refusal    int           // if not 0, the HTTP status with which a failed first statement is reported
 	Calls      bool          // the handler sends what it has read to another service
 	Last       string        // a statement that follows the transaction
 	Jitter     time.Duration `json:",omitempty"`
@@ -296,6 +296,7 @@ func (g generatedServer) search(
 			Orders           generatedGroup
 		}
 		require.NoError(t, json.Unmarshal([]byte(text), &line))
+		// The service reports each outcome under the name "handler; results; handler; results; final data".
 		if parts := strings.Split(line.Name, "; "); line.Type == "test" {
 			require.Positive(t, line.Seconds, line.Test)
 			groups[line.Test] = line.Orders

@@ -36,9 +36,9 @@ var singleStatements = []generatedHandler{
 	{Statements: []string{"SELECT n FROM b WHERE id = 1 FOR UPDATE NOWAIT"}},
 }
 
-// The brute force of TestGeneratedServicesOnRealServers divides requests into the same steps as the search, so both
-// could miss the same race. This test shares nothing with the search: the service and its database are ordinary
-// processes, and the requests are really concurrent.
+// TestGeneratedServicesOnRealServers checks the search against a brute-force search. Both divide requests into the same
+// steps, so both could miss the same race. This test shares nothing with the search: the service and its database are
+// ordinary processes, and the requests are really concurrent.
 func TestGeneratedServicesHaveNoOtherOutcomesWithoutTheSimulation(t *testing.T) {
 	need.Full(t)
 	need.Postgres(t)

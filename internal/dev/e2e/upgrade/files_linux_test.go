@@ -18,7 +18,10 @@ import (
 )
 
 // A writer is a copy of testdata/writer, whose tests change files as a script in the environment (FIRST, SECOND) tells
-// them. Its module is in the folder backend of a repository, and its tests are in the package shop.
+// them. In a script, "write" writes a file, "need" also fails if that write fails, "aside" moves a file away until the
+// test ends, and "fail" fails the test. $REAL is the user's home folder. Unless CORRECT is set, the tests then deadlock
+// in some schedules. The writer's module is in the folder backend of a repository, and its tests are in the package
+// shop.
 const (
 	repository = "work/repository/"
 	shop       = repository + "backend/shop/"

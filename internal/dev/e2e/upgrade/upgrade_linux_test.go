@@ -40,6 +40,7 @@ func TestAProjectKeepsItsVerdictsAfterAnUpgrade(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := newProject(t, old.folder, versions.command, versions.library)
 			require.Equal(t, want, p.runNight("test . --seeds 1"))
+			// fixedFlags has the flags that make a search independent of the speed of the machine.
 			p.expect(exitcode.OK, "test . --seeds 1 --run Assertion|Passes"+fixedFlags)
 		})
 	}

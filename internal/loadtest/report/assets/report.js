@@ -1,6 +1,7 @@
 // Shows the values under the pointer in the legends of all charts.
 (() => {
   let at = null; // the horizontal position of the pointer in a plot, from 0 to 1
+  // show skips the plot of class "curve", whose horizontal axis is the rate and not the time.
   const show = () => {
     document.querySelectorAll(".plot:not(.curve)").forEach((plot) => {
       const times = plot.closest("main").querySelector("[data-times]").dataset.times.split("|");
@@ -25,6 +26,6 @@
     at = plot ? (event.clientX - box.left) / box.width : null;
     show();
   });
-  document.addEventListener("updated", show);
+  document.addEventListener("updated", show); // live.js sends this event when it has updated the page
   document.documentElement.dataset.ready = "yes";
 })();

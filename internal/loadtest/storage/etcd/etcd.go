@@ -197,6 +197,8 @@ func (l *Ledger) Read(ctx context.Context, f func(key string, value []byte) erro
 		}
 		for _, record := range page.Kvs {
 			key, value := strings.TrimPrefix(string(record.Key), prefix), record.Value
+			// An empty value marks a record that is stored in parts. Any other value has one marker byte before the
+			// record.
 			if len(value) == 0 {
 				large[key] = true
 				if value, err = l.readParts(ctx, key, page.Header.Revision); err != nil {

@@ -40,7 +40,7 @@ func (l *Ledger) operations(changes []ledger.Change) (out []clientv3.Op, fits bo
 	for _, c := range lastOfEach(changes) {
 		key := l.prefix + "records/" + c.Key
 		// Delete the parts of a record that may be stored in parts. Their keys differ in the last 8 characters. isLarge
-		// is nil until the ledger has been read.
+		// has the keys of the records that are stored in parts, and is nil until the ledger has been read.
 		if l.isLarge == nil || l.isLarge[c.Key] {
 			out = append(out, clientv3.OpDelete(l.part(c.Key, 0)[:len(l.part(c.Key, 0))-8], clientv3.WithPrefix()))
 		}

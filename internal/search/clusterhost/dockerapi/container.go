@@ -124,7 +124,7 @@ func (e *Engine) create(r *request) error {
 		return err
 	}
 	c.id, c.rawHost, c.files = e.newID(), parts.HostConfig, files{}
-	if c.image.Product != reaper {
+	if c.image.Product != reaper { // reaper is the product of Ryuk's image
 		e.created++
 		c.node = fmt.Sprintf("%s-%d", c.image.Product.node, e.created)
 	}
@@ -156,7 +156,8 @@ func (e *Engine) checkNew(c *container) error {
 	return nil
 }
 
-// prepare does what the entry point of the image does before the first start of its server. The error may be an Exit.
+// prepare does what the entry point of the image does before the first start of its server. If the entry point fails,
+// the error is an Exit, which holds the container's exit code.
 func (e *Engine) prepare(c *container) (err error) {
 	if c.image.Product == reaper {
 		return nil

@@ -41,7 +41,8 @@ func (all files) add(name string, mode fs.FileMode, source io.Reader) error {
 	return err
 }
 
-// read returns the content of a file. A missing file is a Refusal, because the real image may contain it.
+// read returns the content of a file. For a missing file it returns a Refusal, the error for something that is not
+// simulated, because the real image may contain that file.
 func (all files) read(name string) (string, error) {
 	f, ok := all[path.Join("/", name)]
 	if !ok {

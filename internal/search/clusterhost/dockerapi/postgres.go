@@ -131,8 +131,9 @@ func (c *container) locale() (Locale, error) {
 func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 func quoteText(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// statements returns the SQL that turns the server of Server.Initialize into the server that initdb and the entry point
-// would have made. Renaming is much cheaper than creating, which matters if a test draws new names each time.
+// statements returns the SQL that turns the fresh server, on which Server.Initialize is called, into the server that
+// initdb and the entry point would have made. The SQL renames the server's existing user and database. That is much
+// cheaper than creating them, which matters if a test draws new names each time.
 func (l login) statements() []string {
 	const bootstrapSuperuser = "10" // ALTER ROLE cannot rename the user of its own session.
 	all := []string{"UPDATE pg_authid SET rolname = " + quoteText(l.user) + " WHERE oid = " + bootstrapSuperuser}

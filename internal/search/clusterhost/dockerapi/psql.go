@@ -17,6 +17,9 @@ import (
 )
 
 // This file simulates the client programs of the Docker image postgres: psql, pg_isready, createdb and dropdb.
+//
+// refuse returns a Refusal, the error for something that is not simulated. failOrRefuse passes a Refusal on; it prints
+// any other error, and returns the given exit code.
 
 const connectionOptions = "-h|--host -p|--port -U|--username "
 

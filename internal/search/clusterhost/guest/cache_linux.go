@@ -38,6 +38,7 @@ var snapshots memo.Map[Snapshot]
 // Cached returns the snapshot that change produces from a copy of the cached snapshot from, which may be nil. The
 // result is kept in the user's cache, so change must do the same for equal keys.
 func Cached(from *Snapshot, key []string, change func(*Folder) error) (*Snapshot, error) {
+	// libraryDigest identifies the version of windtunnel's C library, which runs inside guests.
 	name := "files-" + digest(filepath.Base(cmp.Or(from, &Snapshot{}).path), digest(key...), libraryDigest())
 	return snapshots.Get(name, func() (*Snapshot, error) {
 		path, err := cached(name, func(path string) error {

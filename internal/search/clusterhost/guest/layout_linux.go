@@ -70,7 +70,7 @@ const (
 	awaitsDescriptors = iota // descriptors of the kernel, and perhaps simulated sockets
 	awaitsNothing            // only its deadline or a signal wakes the task
 	awaitsChildren
-	awaitsSockets // simulated sockets, or the result of a request
+	awaitsSockets // simulated sockets, or the result of a request to the host
 )
 
 // A child is a process for which its parent has not waited yet.

@@ -49,8 +49,9 @@ type Config struct {
 	// Shuffle lets Seed decide the order in which tasks (the guest's threads and processes) run. Otherwise the order is
 	// round robin.
 	Shuffle bool
-	// Delay returns how long a task is delayed before a system call of the class Delayed, while the guest has several
-	// tasks. It must not call methods of the Machine. A server is not delayed before it waits for the first time.
+	// Delay returns how long a task is delayed before a system call of the class that the field Delayed names. It is
+	// called only while the guest has several tasks, and must not call methods of the Machine. A server is not delayed
+	// before it waits for the first time.
 	Delay    func(task int32, at int64) time.Duration
 	Delayed  CallClass
 	IsClient bool // The program is no server: it ends by itself, and may be delayed from its start.

@@ -144,7 +144,7 @@ func (nw *Network) AwaitsStoppedNode(test *Endpoint) bool {
 			return true
 		}
 	}
-	for _, s := range nw.streamsOf(test) {
+	for _, s := range nw.streamsOf(test) { // a stream is one direction of a connection, with its retransmissions
 		if !s.aborted && (s.blackHoled || s.isBusy() || s.reverse.isBusy()) {
 			return true
 		}

@@ -52,7 +52,8 @@ type Network struct {
 	timers     []*socket              // the sockets whose timeouts are planned
 	partitions []*Partition
 	streams    map[uint64]*stream // one direction of each connection, if the network is realistic
-	// The send time of the frame that a stream is accepting, which is ahead of the clock; or 0.
+	// sendingAt is the send time of the frame that is being added to a stream, or 0 if there is none. That time is
+	// ahead of Clock.
 	sendingAt int64
 }
 

@@ -47,7 +47,7 @@ type Status struct {
 	Stack                  string // the program's stack at the power cut, for overlay.ParseStack
 	Operation              string // describes that operation for a guest, which has no stack: "a write to /log"
 	Watched                bool   // a guest uses inotify
-	Slowed, Failed, Denied uint64 // operations that faults have affected
+	Slowed, Failed, Denied uint64 // operations that Faults.Slow, Faults.Failing and Faults.Full have affected
 }
 
 // Disk is the disk of a node. It outlives the node's processes. A process logs each change of a file as a "record" in

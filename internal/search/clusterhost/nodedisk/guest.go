@@ -19,9 +19,9 @@ type memory struct {
 	guest guestDisk
 }
 
-// keepFiles updates a guest's view of its files after w has replaced the real files of the state old. The guest now
-// sees the times that the real files have. Files that were changed in place keep the inode numbers that the guest has
-// seen.
+// keepFiles updates a guest's view of its files after w has replaced the real files. old is the disk's state before
+// that. The guest now sees the times that the real files have. Files that were changed in place keep the inode numbers
+// that the guest has seen.
 func (g *guestDisk) keepFiles(device uint64, old *state, w writer) {
 	for i := range g.files[:min(int(g.usedFiles), len(g.files))] {
 		file := &g.files[i]
@@ -95,8 +95,8 @@ func (d *Disk) PrepareGuest(command *exec.Cmd, g Guest) error {
 	return d.connect(command)
 }
 
-// handOver updates the state from the records and the real files, and makes owner, the guest's user, own the files. It
-// skips the snapshot files in d.original.
+// handOver prepares the disk for a guest. It updates the state from the records of file operations and from the real
+// files, and gives the files to owner, the guest's user. It skips the snapshot files in d.original.
 func (d *Disk) handOver(owner int) error {
 	original := d.original
 	d.original, d.hasGuest, d.owner = nil, true, owner
@@ -163,8 +163,9 @@ type Original struct {
 	Data []byte
 }
 
-// Adopt is called after a folder was moved to the root of the disk, and before PrepareGuest. The disk learns about its
-// files when it first reads records, and about the content of a file when that changes.
+// Adopt registers a folder of a snapshot. Call it after the folder was moved to the root of the disk, and before
+// PrepareGuest. The disk adds the folder's files to its state only when it first reads the records of file operations,
+// and reads the content of a file only when that file changes.
 func (d *Disk) Adopt(folder Original) {
 	d.lock.Lock()
 	defer d.lock.Unlock()

@@ -16,7 +16,7 @@ import (
 // powerCut is a disk at the moment when its power failed.
 type powerCut struct {
 	state   *state
-	outside []string        // the files that have changed without a record; see Lost.Outside
+	outside []string        // the files that have changed without a recorded file operation
 	draws   int             // how often it was drawn (chosen at random) which unsynced data is lost
 	seen    map[string]bool // the digests of the disk contents that those draws have produced
 }

@@ -262,7 +262,7 @@ func missingSyncsOfNames() []missingSync {
 			}, []string{"b=2 log=x", "a=2 log=x"}, []string{"", "a=2", "b=2", "log=x", "a=2 log=x", "b=2 log=x"},
 		},
 		{
-			"a sync of a file that was changed after it", func(p *program) {
+			"a sync of a file that was changed after a renaming", func(p *program) {
 				p.write("b", 0, "2")
 				p.sync("b")
 				p.rename("b", "a")

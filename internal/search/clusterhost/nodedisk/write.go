@@ -14,6 +14,7 @@ import (
 func (d *Disk) WriteFile(name string, data []byte, now time.Time) error {
 	d.lock.Lock()
 	defer d.lock.Unlock()
+	// applyRecords updates the simulated state with the file operations that the node's process has recorded.
 	if err := d.applyRecords(); err != nil {
 		return err
 	}

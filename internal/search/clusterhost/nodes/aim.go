@@ -248,7 +248,7 @@ func (in *injector) aimedEpisode(t *trigger, kinds []string) *episode {
 		side: draw("side", sides/2), strength: draw("strength", strengths),
 	}
 	e.drawVariant(draw)
-	if e.shape == shapeBusiest {
+	if e.shape == shapeBusiest { // an aimed partition must cut off the trigger's node, not the busiest node
 		e.shape = shapeSplit
 	}
 	return e

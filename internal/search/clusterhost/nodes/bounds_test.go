@@ -27,7 +27,8 @@ func TestFaultsKeepTheirReleasedBounds(t *testing.T) {
 		{"Partitions, of 1000 packets", "20 to 600", rangeOf(lossyLinks[:]...)},
 		{"StalledReplies and PausedReaders", "20ms to 12s", rangeOf(replyDelays[:]...)},
 		{"the grace period of Restarts", "30s", gracePeriod.String()},
-		// Each fault of a reply is also enabled by the kind of fault that follows its colon.
+		// The map leads from a fault of single replies to a broader kind of fault. Enabling the broader kind also
+		// enables the fault of replies.
 		{"included kinds", "map[lost reply:cut paused reader:pause stalled reply:slow link]", fmt.Sprint(impliedBy)},
 	} {
 		require.Equal(t, bound.released, bound.now, bound.name)

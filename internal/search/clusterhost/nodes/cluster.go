@@ -208,6 +208,7 @@ func (c *cluster) await(n *node) {
 		if report := c.run.Local.Service.FailedFiles; report != nil && !c.run.Local.isServer(n.Name) {
 			report(n.disk.Failures())
 		}
+		// Sought has the ports of localhost at which the process has tried to connect without finding a server.
 		c.outcome.unservedPorts = append(c.outcome.unservedPorts, p.result.Sought...)
 	}
 	c.outcome.results = append(c.outcome.results, p.result)

@@ -16,12 +16,13 @@ const DockerPort = 12375
 
 // container is the additional state of a node that the test has started through Docker.
 type container struct {
-	program    control.Request // program starts the server. The node has a copy only while the container is up.
-	inSetup    bool            // inSetup says that the server has had no work since it was started; see dbwire.Setup.
-	stopping   bool            // stopping says that the test has asked the container to end.
-	outputRead int64           // outputRead is the offset up to which the simulated Docker has read the output.
-	onReady    func(at int64)  // onReady is called when the setup ends. It is nil in a run without faults.
-	onExit     func()          // onExit is called when the container's program has exited.
+	program control.Request // program starts the server. The node has a copy only while the container is up.
+	// InSetup says that the server has had no real query since it was started; see noteRequest.
+	inSetup    bool
+	stopping   bool           // stopping says that the test has asked the container to end.
+	outputRead int64          // outputRead is the offset up to which the simulated Docker has read the output.
+	onReady    func(at int64) // onReady is called when the setup ends. It is nil in a run without faults.
+	onExit     func()         // onExit is called when the container's program has exited.
 }
 
 // dockerClient is the network peer from which a server gets the connections of commands that run in its own container.

@@ -219,8 +219,9 @@ func (h *controller) actOn(n *node, r control.Request) (reply control.Reply, err
 	case control.FindSQLite:
 		reply.Streams, err = h.c.findSQLite(n)
 	case control.Signal:
-		// A signal makes the exit of the process expected. The exit is only "excused" if it is expected
-		// because of a signal that does not ask the process to stop, such as SIGHUP.
+		// A signal makes the exit of the process expected, unless the node has a restart policy and the signal does not
+		// ask it to stop. excused marks an exit that is expected only because of a signal that does not ask the process
+		// to stop, such as SIGHUP.
 		if n.policy == nil && runs || asksToStop(syscall.Signal(r.Signal)) {
 			n.excused = (n.excused || !n.exitExpected) && !asksToStop(syscall.Signal(r.Signal))
 			n.exitExpected = true

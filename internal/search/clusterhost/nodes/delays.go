@@ -39,8 +39,8 @@ func IsTiming(kind string) bool { return kind == slowReply || kind == slowCommit
 // Slow replies: two requests to a service race if one request stops between two of its statements while the other
 // request continues. Delays of goroutines seldom do that: they are short, and most fall into the service's start.
 
-// slowReply is the kind of these faults. SerialEquivalence of package cluster enables them while its requests are under
-// way.
+// slowReply is the kind of these faults. cluster.SerialEquivalence, which compares concurrent requests with their
+// serial orders, enables them while its requests are under way.
 const slowReply = "slow reply"
 
 // slowReplyDelays let the other request open a connection, finish a few statements, finish many, or outlast a lease.
@@ -61,7 +61,8 @@ func (dl *delays) beginSlowReplies() {
 // endSlowReplies returns for how long the run may have delayed a request, apart from short delays of goroutines.
 func (dl *delays) endSlowReplies() control.Reply {
 	delayed := dl.sum
-	// All long delays are listed in Test.Delays, and none is drawn from a seed, so a replay gets the same sum.
+	// A kind above MaxStall is a long delay. All long delays are listed in Test.Delays, and none is drawn from a seed,
+	// so a replay gets the same sum.
 	for _, d := range dl.run.Test.Delays {
 		if d.Kind > overlay.MaxStall {
 			delayed += d.Kind.Stall()
@@ -112,7 +113,8 @@ func (s *commitState) shape() uint8 {
 	return uint8(choice.HashString(0, cmp.Or(s.Shape(s.latest), s.Shape(s.previous))))
 }
 
-// mayDelayCommit reports whether the commit of the next request on a connection may be slow.
+// mayDelayCommit reports whether the commit of the next request on a connection may be slow. It may not in the replay
+// of a failure that was stored with the first or second version of the simulated machine (hasModelUpToSecond).
 func (dl *delays) mayDelayCommit(s *commitState) bool {
 	return s.SlowCommits && !s.inBlock && !dl.run.hasModelUpToSecond() && !dl.roster.finished &&
 		(!dl.roster.hidesGuests || dl.concurrent)

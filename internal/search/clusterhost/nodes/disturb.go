@@ -77,20 +77,20 @@ type disturbance struct {
 	holds      bool // holds says that the test has asked for holds as a kind of fault.
 	ofWorkload bool // ofWorkload says that a built-in workload of sim/cluster has asked for the faults.
 
-	waitsOutOutages bool  // see waitsForOutage
+	waitsOutOutages bool  // after a long outage, new faults wait until a write succeeds; see waitsForOutage
 	written         int64 // written is when the latest write of the workload succeeded, or the faults began.
 }
 
 const (
 	firstSlot       = 10 * time.Millisecond
 	maxSlot         = 10 * time.Second
-	moments         = 16      // An episode begins at one of these moments of its slot.
+	moments         = 16      // An episode begins at one of this many evenly spaced moments of its slot.
 	placeCount      = 1 << 16 // the number of values of episode.nodeChoice
 	strengths       = 4
 	episodeLengths  = 8                      // Each length of an episode is twice the previous length.
 	shortestEpisode = 100 * time.Millisecond // the shortest length of an episode
 	sides           = 4                      // the number of values of episode.side
-	operations      = 16                     // The power may fail at one of the next operations.
+	operations      = 16                     // The power may fail at one of this many next disk operations.
 
 	// These are the documented bounds of slow links and slow disks. They also hold while episodes overlap.
 	maxLinkDelay = 100 * time.Millisecond
@@ -215,7 +215,7 @@ func (in *injector) endFaults() {
 		}
 	}
 	in.faultPlan, in.limit, in.pace = nil, faultLimit{}, pace{}
-	in.operator.wake(control.Reply{Absent: true})
+	in.operator.wake(control.Reply{Absent: true}) // tells a waiting operator that no further action will come
 	for _, n := range in.roster.servers() {
 		in.machines.restart(n)
 	}

@@ -19,9 +19,9 @@ const (
 	minOutage = 500 * time.Millisecond
 )
 
-// drawOutageWait decides whether new faults are suspended during outages. The weight of that alternative is 0, except
-// in runs with holds, where WeightsForHolds raises it. If it is chosen, the reply asks the workload to report its
-// successful writes.
+// drawOutageWait decides whether new faults are suspended during outages; d is the current request for faults.
+// Suspending them has the weight 0, except in runs with holds, where WeightsForHolds raises it. If it is chosen, the
+// reply asks the workload to report its successful writes.
 func (in *injector) drawOutageWait(d *disturbance) (reply control.Reply) {
 	d.waitsOutOutages = d.ofWorkload && in.choices.weighted(choice.Config, outageLabel, []uint32{1, 0}) == 1
 	if d.waitsOutOutages {
@@ -32,7 +32,7 @@ func (in *injector) drawOutageWait(d *disturbance) (reply control.Reply) {
 
 // noteWrite records the time of a successful write, which the workload reports with control.Written.
 func (in *injector) noteWrite() {
-	if in.faultPlan != nil { // faultPlan is the current request for faults.
+	if in.faultPlan != nil { // The test has asked for faults.
 		in.faultPlan.written = in.clock.Now
 	}
 }

@@ -49,8 +49,8 @@ func (in *injector) drawLength(r control.Request, interruptsStart bool) time.Dur
 		weights = slices.Insert(weights, 0, 1<<(len(weights)-1))
 	}
 	in.pace = pace{length: min(r.Min<<in.choices.weighted(choice.Config, lengthLabel, weights), r.Max)}
-	// Short runs are not allowed. Run for r.Max, but keep the drawn pace, so that the faults are the same as in a short
-	// run.
+	// Run.Short is nil if the workload must not end early. It then lasts r.Max, but keeps the drawn pace, so that the
+	// faults are the same as in a short run.
 	if in.run.Short == nil {
 		return r.Max
 	}

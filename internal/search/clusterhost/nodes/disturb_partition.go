@@ -25,8 +25,8 @@ const (
 	shapeCount           // the number of shapes
 )
 
-// By the strength of a fault: how many packets per thousand a lossy link drops, as in package sim, and how many times a
-// flapping partition splits the network.
+// These tables are indexed by the strength of a fault. lossyLinks is how many packets per thousand a lossy link drops,
+// as in package sim. flaps is how many times a flapping partition splits the network.
 var (
 	lossyLinks = [strengths]int{20, 100, 300, 600}
 	flaps      = [strengths]int{2, 3, 5, 9}

@@ -44,7 +44,8 @@ func (h *controller) actOnGuest(r control.Request) (reply control.Reply, err err
 		err = h.c.startSQLite(n, r)
 	case r.Action == control.Start:
 		defer h.c.outcome.extendDeadline(time.Now())
-		// Here Absent tells the test that the run exists only to call its migration function.
+		// reply.Absent tells the test that the snapshot does not exist yet, so this run only has to call the test's
+		// migration function.
 		reply.Absent, reply.Database = h.c.guests.isMigrating(r.Guest.Function), h.c.run.Local.database(n.Name)
 		err = h.c.startGuest(n, r)
 		h.c.outcome.fail(err) // an error of the host, not a failure of the test
@@ -79,7 +80,7 @@ func (c *cluster) startGuest(n *node, r control.Request) (err error) {
 	n.program = r
 	c.outcome.fail(n.output.Truncate(0))
 	if c.guests.isMigrating(r.Guest.Function) {
-		n.skew = int64(guest.SetupSkew)
+		n.skew = int64(guest.SetupSkew) // set the clock back, so that migrated rows predate the rows of any run
 	}
 	c.restart(n)
 	return nil
@@ -181,7 +182,7 @@ func (gs *guests) saveSnapshot(n *node) error {
 // n.incarnation numbers the node's processes, and n.program.Ends says that the program is expected to end by itself.
 func (c *cluster) launchGuest(n *node, p *process) (err error) {
 	g, files := n.guest, guest.Files{Disk: n.disk}
-	var delayed guest.CallClass
+	var delayed guest.CallClass                    // the class of system calls that may be delayed
 	if file := n.database().LockFile; file != "" { // After a power cut, an empty lock file would prevent the start.
 		if err := n.disk.RemoveIfEmpty(file); err != nil {
 			return err

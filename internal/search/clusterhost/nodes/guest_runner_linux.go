@@ -172,6 +172,7 @@ func (r *guestRunner) respond(to frame, kind, port uint64) {
 func (r *guestRunner) accept(f frame) {
 	client, from := r.guests.roster.byAddress[f.Peer], uint32(f.Peer)
 	if f.Peer == hostAddress {
+		// dockerClient stands for the commands that run in the server's own container.
 		client, from = dockerClient, loopback
 	}
 	if client == nil || !r.machine.Dial(f.Conn, uint32(f.Port), from, uint32(f.From)) {
@@ -291,7 +292,7 @@ const maxSegment = 1 << 20
 func (r *guestRunner) record(conn *guestConn, s overlay.Segment) {
 	g := r.guests
 	bytes := &g.bytes
-	if g.roster.hidesGuests {
+	if g.roster.hidesGuests { // reports leave out the traffic of guests, so it is recorded as muted
 		bytes, s.Stack = &g.mutedBytes, nil
 	}
 	hidden := r.guest.Protocol == "" || conn.client == nil || conn.client == dockerClient ||

@@ -82,7 +82,8 @@ type PlaceUse struct {
 // holder is the state of a run's holds. It schedules no event for a hold that never begins, so a replay can omit such
 // holds.
 type holder struct {
-	Trigger                  // for the search; its Places are nil until a test asks for holds
+	// Tells the search where holds are possible; its Places are nil until a test asks for holds.
+	Trigger
 	began     int64          // when a test first asked for holds
 	holdsDone [MaxHolds]bool // which of Run.Holds have already taken place
 	restEnds  int64          // the earliest time of the next hold
@@ -130,7 +131,8 @@ func (in *injector) allowHold(n *node, places *shm.Places) {
 		in.planHolds(places)
 	}
 	places.NotBefore = math.MaxUint64
-	isLimited := in.limit.nodes > 0 // The nodes of a window run at the same time, so only one of them may hold then.
+	// Under a limit on faulty nodes, only one node may hold in each window, since the nodes run it at the same time.
+	isLimited := in.limit.nodes > 0
 	isPossible := len(in.run.Holds) > 0 && !in.faultPlan.waitsForOutage(in.clock.Now) && in.withinLimit(n)
 	if isPossible && in.isInFocus(n) && (!isLimited || in.holder.grantStep != in.clock.Step) {
 		places.NotBefore = max(uint64(in.holder.restEnds), places.Until+uint64(holdRest))

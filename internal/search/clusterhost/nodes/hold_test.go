@@ -18,6 +18,9 @@ import (
 // 9 of serve.go.
 var janitor = Place{{"main.go", 43, 43}, {"serve.go", 7, 9}}
 
+// A hold stops a goroutine at a place in the source. A key names the place, a question and the time from which the hold
+// is armed, in ms. The question "pass" asks which arrival at the place is held, and "kind" which fault begins
+// meanwhile.
 func TestHoldsAreReadFromTheKeysOfAFailureFile(t *testing.T) {
 	answers := map[string]int{
 		"fault hold/main.go:43 from serve.go:7-9/pass 1700": 2, "fault hold/main.go:43 from serve.go:7-9/kind 1700": 1,
@@ -38,8 +41,8 @@ func TestHoldsAreReadFromTheKeysOfAFailureFile(t *testing.T) {
 	}
 }
 
-// holding returns a cluster with a hold at the place janitor, and two of its servers. chooser makes the choices of the
-// hold, such as its length.
+// holding returns a test cluster (rig) with a hold at the place janitor, and two of its servers. chooser makes the
+// choices of the hold, such as its length.
 func holding(t *testing.T, chooser choice.Chooser, faults ...string) (c *rig, a, b *node) {
 	c, a, b = threeServers(chooser)
 	c.run.Holds = []Hold{{Place: janitor, Pass: 1}}

@@ -85,7 +85,7 @@ type LocalRun struct {
 // Service describes the surroundings of the programs that windtunnel races starts.
 type Service struct {
 	Files []File // Files are on the disk of each Go program.
-	Taps  []Tap
+	Taps  []Tap  // Taps intercept the frames between the nodes and the network.
 	// Observe gets each frame when it is sent, before any Tap does, and again when it arrives. It may be nil.
 	Observe func(Transfer)
 	// Read gets the data of each sent frame that Observe gets, unless the frame is from or to a database. It may be
@@ -93,7 +93,7 @@ type Service struct {
 	Read func(data []byte)
 	// Unreachable gets each attempt of a program to connect to an address that no node has. It may be nil.
 	Unreachable func(address, port uint64)
-	// FailedFiles gets nodedisk.Disk.Failures of each program that has ended. It may be nil.
+	// FailedFiles gets the failed file operations of each program that has ended. It may be nil.
 	FailedFiles func([]fs.PathError)
 }
 

@@ -47,7 +47,7 @@ func (r *roster) nameRecords() (records []shm.NameRecord) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.names.aliases)) {
 		for i, entry := range r.names.aliases[name] {
-			address := shm.DeadAddresses + 1 + uint64(i)
+			address := shm.DeadAddresses + 1 + uint64(i) // used for an unknown node; nothing responds there
 			if n := r.byAddress[shm.AddressOf(entry)]; n != nil {
 				address = n.Address
 			}
@@ -78,6 +78,7 @@ func (c *cluster) shareDNSNames(n *node, m memory) {
 	if len(records) > shm.MaxNameRecords {
 		c.outcome.fail(fmt.Errorf("all names have %d addresses; the limit is %d", len(records), shm.MaxNameRecords))
 	}
+	// Realistic tells the node that the host retransmits connection requests.
 	m.Value.Realistic = c.net.Realistic
 	names.Resolver, names.Count = n.resolver, copy(names.Records[:], records)
 	// A fault may delay look-ups, make them fail, or put a number of dead addresses before the real addresses.

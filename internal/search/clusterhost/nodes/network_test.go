@@ -299,7 +299,7 @@ func TestASilentConnectionBreaksByItsTimeouts(t *testing.T) {
 		"user timeout and data":   {impatient, write, shm.FrameTimedOut, 80},
 		"unacknowledged data":     {probes, write, shm.FrameTimedOut, 964},
 		"healed in time":          {probes, later(170, func(c *rig, _, _ *node) { c.net.SetPartitions(nil) }), 0, 0},
-		"it still hears": {
+		"the peer's data still arrives": {
 			probes, later(100, func(c *rig, a, b *node) { sendFrame(c, b, a, shm.FrameData, 1) }),
 			shm.FrameTimedOut, 250,
 		},

@@ -61,7 +61,7 @@ type node struct {
 	diskErrorsAtStart uint64         // the number of errors that the disk had before this process started
 	powerEnds         bool           // powerEnds says that the power fails when the program ends, if not before.
 
-	faultyUntil int64 // faultyUntil is when the node stops counting towards a faultLimit.
+	faultyUntil int64 // faultyUntil is when the node stops counting towards the limit on faulty nodes.
 
 	next        int64                 // next is when the node next runs if nobody sends it anything.
 	until       int64                 // until is the end of the window that is about to begin.

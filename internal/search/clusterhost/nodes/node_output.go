@@ -17,7 +17,8 @@ func (n *node) printedFrom(offset int64) []byte {
 	return text
 }
 
-// beginOutput notes where the output of the node's next process begins.
+// beginOutput notes where the output of the node's next process begins. n.windowBegan is when the node was last allowed
+// to run; the trace gives that time to the lines that the node prints.
 func (c *cluster) beginOutput(n *node) {
 	if n.output == nil { // The test's own node has no output file.
 		return

@@ -46,6 +46,8 @@ func (c *cluster) exited(n *node, lived time.Duration) {
 		c.restartAfter(n, network.RetransmitDelay)
 	case n.policy.expects(n.code):
 		c.restartAfter(n, n.policy.nextDelay(lived))
+	// The program's exit may follow from injected faults. windowBegan is the node's current virtual time, so the
+	// argument is when the process began.
 	case c.injector.injected && c.injector.supervisor.supervises(n.windowBegan-int64(lived)):
 		c.restartAfter(n, network.RetransmitDelay+c.injector.supervisor.nextDelay(lived)) // after peers retransmit
 	case !c.outcome.failed:

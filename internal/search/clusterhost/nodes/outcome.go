@@ -13,11 +13,11 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// outcome collects what the result of a run is made of, and the reasons to end it early.
+// outcome collects the parts of a run's result, and the reasons to end the run early.
 type outcome struct {
 	record        *record       // the events of the run for its timeline; nil unless details are wanted
 	deadline      time.Time     // in real time
-	cpuLimit      time.Duration // the test's Timeout, if that leaves out waits for a busy machine; else 0
+	cpuLimit      time.Duration // the test's Timeout, if time spent waiting for a busy machine does not count; else 0
 	extensions    int           // how often deadline was extended because the machine is busy
 	timedOut      bool
 	err           error
@@ -66,7 +66,7 @@ func (o *outcome) readLog(n *node) {
 // result combines what the processes have done.
 func (o *outcome) result(test *overlay.Result) overlay.Result {
 	// Ran says that the test was found, Left counts the goroutines that it has left behind, and Exhausted says that it
-	// has used up its steps.
+	// has used up its steps. Sought has the ports of localhost at which it has looked for a server in vain.
 	all := overlay.Result{
 		Passed: test.Passed && !o.timedOut && !o.failed, TimedOut: o.timedOut,
 		Output: test.Output, Ran: test.Ran, Virtual: test.Virtual, Left: test.Left,

@@ -125,7 +125,7 @@ func (r *record) ended(n *node, byHost bool) {
 	}
 	n.down = true
 	text := string(eventtext.Crash)
-	if !byHost && !n.Off {
+	if !byHost && !n.Off { // n.Off says that the node's machine has no power
 		text = eventtext.ExitWith(n.code)
 	}
 	r.add(max(r.clock.Now, r.latest[n.Endpoint]), n.Name, trace.Node, 0, text)

@@ -29,8 +29,9 @@ func isReplyKind(kind string) bool {
 	return ok
 }
 
-// impliesReplies reports whether cuts, slow links and pauses also hit single replies. They do for installed servers and
-// the built-in workloads of sim/cluster. Other tests may rely on these faults doing no more than they have asked for.
+// impliesReplies reports whether a test that asks for cut connections, slow links or pauses also gets the matching
+// faults of single replies (see impliedBy). That is so for installed servers and the built-in workloads of sim/cluster.
+// Other tests may rely on getting only the faults that they have asked for.
 func (in *injector) impliesReplies() bool {
 	hasGuest := slices.ContainsFunc(in.roster.nodes, func(n *node) bool { return n.guest != nil })
 	// The last condition holds in the replay of a failure that simulation version 1 or 2 has stored.
@@ -385,8 +386,9 @@ func (rf *replyFaults) endStall(r reply, s *stall) {
 	}
 }
 
-// powerOff turns a node off. On a realistic network, its stalled replies are lost too. There a client repeats an
-// unanswered dial, and its runtime would block if it got responses from both before and after the restart.
+// powerOff turns a node off. If the network is Realistic, the node's stalled replies are lost too. On such a network, a
+// client repeats an unanswered dial, and its runtime would block if it got one response from before the node's restart
+// and another from after it.
 func (rf *replyFaults) powerOff(n *node) {
 	for _, s := range rf.stalls {
 		if s.server == n && rf.net.Realistic {

@@ -34,11 +34,13 @@ type Run struct {
 	JudgesLeaks bool
 	// Assertions knows which binaries have assertions. If it is nil, they are not judged.
 	Assertions *assertions.Binaries
-	// Strategy returns the strategy for the new seed when the Chooser changes its schedule; see loop.nextStep.
+	// Strategy returns how often nodes draw delays after the Chooser has switched to a new seed in the middle of the
+	// run; see loop.nextStep.
 	Strategy func(seed uint64) overlay.Strategy
 	// Saw is called at the end with the events at which a fault could have been aimed. It may be nil.
 	Saw func([]Trigger)
-	// Shared returns the result for control.GetShared, or nil if there is none. The function may be nil.
+	// Shared returns a result that is computed once for all runs of the test, or nil if there is none. The test
+	// requests it with control.GetShared. The function may be nil.
 	Shared func(control.Shared) ([]byte, error)
 	// NodeSeed changes the random numbers of the nodes, and not the numbers of the test.
 	NodeSeed uint64
@@ -98,6 +100,7 @@ func (r Run) Start(ctx context.Context) (overlay.Result, error) {
 	}
 	l.runNodes(ctx)
 	c.injector.stop()
+	// Leaked goroutines are excused if the test may be waiting for a node that has stopped; see JudgesLeaks.
 	excused := r.JudgesLeaks && c.net.AwaitsStoppedNode(c.roster.test.Endpoint)
 	h.closeDocker()
 	c.stop()

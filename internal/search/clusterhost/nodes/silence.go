@@ -38,7 +38,8 @@ func (l *loop) isTestStuck(first, next int64) bool {
 		return true
 	case test.due() != never || at-test.Ran <= int64(minSilence) || l.net.AwaitsTimeout(test.Endpoint):
 		return false
-	// A replay of a failure from an early version of the simulation keeps that version's rule.
+	// hasModelUpToSecond is true in the replay of a stored failure that was found with the first or second version of
+	// the simulated machine. Such a replay keeps that version's rule.
 	case l.run.hasModelUpToSecond():
 		return first < next
 	}
@@ -54,6 +55,8 @@ func (l *loop) endStuckTest(at int64) {
 	if l.silence.explanation == "" && !l.run.hasModelUpToSecond() { // Older stored failures keep their message and key.
 		l.silence.explanation = l.explainSilence(at)
 	}
+	// Setting Stuck in the shared memory asks for the report. runWindow then lets the test run, so that it can make the
+	// report.
 	l.roster.test.process.memory.Value.Stuck, l.roster.test.until = 1, l.clock.Now
 	l.runWindow(l.roster.test)
 }

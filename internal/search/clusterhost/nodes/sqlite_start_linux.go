@@ -20,7 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/sqlitefile"
 )
 
-// This file takes the SQLite database with which a service starts from the user's folder.
+// This file reads a service's initial SQLite database from the user's folder.
 
 // maxSQLiteBytes bounds the file with which a service starts. The host reads all of it after each order (interleaving
 // of statements) that it runs.

@@ -9,7 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// A Tap intercepts frames between the nodes of a Service and the network. It belongs to one run.
+// A Tap intercepts frames between the nodes of a Service and the network. It belongs to one run. A Service describes
+// the surroundings of the programs that `windtunnel races` starts.
 type Tap interface {
 	// Take gets each frame that a node sends to another node. The tap passes the frame on by calling send, now or in a
 	// later event.

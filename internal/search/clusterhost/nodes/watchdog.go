@@ -31,7 +31,8 @@ func (w *watchdog) beginWait(p *process) {
 
 func (w *watchdog) end() { w.awaited.Store(nil) }
 
-// measure runs the meter until ctx ends. It looks only at a node whose window has lasted since the previous sample.
+// measure runs the meter until ctx ends. It samples a node only if the host was already waiting for the same window at
+// the previous sample.
 func (w *watchdog) measure(ctx context.Context) {
 	var waits uint64
 	w.meter.Await(ctx, func() group.Usage {

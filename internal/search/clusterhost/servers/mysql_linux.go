@@ -75,7 +75,8 @@ var formatSettings = []string{"innodb_page_size", "lower_case_table_names", "inn
 func (p mysqlEngine) Migrated(
 	ctx context.Context, args []string, r migrate.Reader, sources []control.Migration,
 ) (*guest.Snapshot, error) {
-	migrations, err := migrate.Reader{Folder: r.Folder, Split: migrate.ForMySQL}.Read(sources) // ignores r.SecondModel
+	// MySQL ignores r.SecondModel, which selects earlier behavior for the replay of a stored failure.
+	migrations, err := migrate.Reader{Folder: r.Folder, Split: migrate.ForMySQL}.Read(sources)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +95,7 @@ func (p mysqlEngine) WithLogins(ctx context.Context, logins []dbwire.Login) (*gu
 	return p.migrate(ctx, nil, statements)
 }
 
-// migrate creates the database app, which gets the character set of the settings, and runs migrations in it.
+// migrate creates the database control.Database, with the character set that args select, and runs migrations in it.
 func (p mysqlEngine) migrate(ctx context.Context, args []string, all []migrate.Migration) (*guest.Snapshot, error) {
 	empty, err := p.empty(ctx, args)
 	if err != nil {

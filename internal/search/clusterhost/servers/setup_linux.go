@@ -79,7 +79,9 @@ func RunSetup(ctx context.Context, setup Setup, servers []*SetupServer) (err err
 
 func (s *SetupServer) start(ctx context.Context, send func(guest.Event)) (err error) {
 	config := guest.Config{Program: s.Program, Args: s.Args, Now: shm.Epoch, Send: send}
-	if !db.Of(s.Kind).SQL { // Only SQL servers get their clock set back. The keys of Redis would expire early.
+	// An SQL server gets its clock set back, so that the rows of the setup have earlier timestamps than the rows of any
+	// run. Other servers do not, because the keys of Redis would expire early.
+	if !db.Of(s.Kind).SQL {
 		config.Args = s.WhileMigrating(s.Args)
 		s.folder, err = guest.NewSmallFolder(s.Snapshot)
 	} else {

@@ -102,9 +102,9 @@ func Last() (last Search, _ error) {
 }
 
 // Home returns the folder in which a search checks whether a failure is accepted. Usually that is the folder of the
-// failure's file. If the file is in the output folder of a search, or outside its package, it is the package's failure
-// folder. failures is the value of gotest.Package.Failures. A scenario that begins with search.GroupPrefix is a group
-// of `windtunnel races`, and has no package.
+// failure's file, kept. If the file is in the output folder of a search, or outside its package, it is the package's
+// failure folder. failures is the path of that folder, relative to the package. A scenario that begins with
+// search.GroupPrefix is a group of `windtunnel races`, and has no package.
 func Home(ctx context.Context, kept findings.Kept, failures string) (string, error) {
 	folder, err := filepath.Abs(filepath.Dir(kept.Path))
 	path, _, _ := search.TestOf(kept.File.Scenario)

@@ -22,7 +22,8 @@ type Class int
 const (
 	// WrongResult is a failed check or a broken assertion. It also covers any failure that follows in the same run.
 	WrongResult Class = iota
-	// LostSlot is a failed check in a run that has leaked a slot of a semaphore or a pool; see [LosesSlot].
+	// LostSlot is a failed check in a run in which the delayed goroutine has taken a slot of a semaphore or a pool (a
+	// buffered channel), and has never returned it.
 	LostSlot
 	Hang
 	Leak

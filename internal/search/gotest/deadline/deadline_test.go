@@ -15,7 +15,8 @@ var hold = shm.Visit{Goroutine: 1, Point: 5, Access: shm.Holds, Timer: 9}
 
 // Of the failures in a run with such a delay, most only follow from the timeout that the delay has caused, and are
 // dismissed. The second field of a Failure says that the failing line is in a test file. A Fault is a data race or an
-// error of the runtime, and an Abort is a call of panic or os.Exit. The ruling Count means a bug.
+// error of the runtime, an Abort is a call of panic or os.Exit, and a LostSlot is a unit of a semaphore that is never
+// given back. The ruling Count means a bug, and NeedsControl that a control run must decide.
 func TestJudgeDismissesMereConsequencesOfTheTimeout(t *testing.T) {
 	waiting := overlay.Result{Visits: []shm.Visit{hold, {Goroutine: 2}}}
 	resumed := overlay.Result{Visits: []shm.Visit{hold, {Goroutine: 1}}}
@@ -85,7 +86,7 @@ func TestSlotIsLostIfOnlyTheDelayedGoroutineKeepsIt(t *testing.T) {
 		"given back before":   {[]shm.Visit{acquire(1), release(1), acquire(1), release(1), hold}, false},
 		"not taken yet":       {[]shm.Visit{acquire(2), release(2), hold, acquire(1)}, false},
 		"queue":               {[]shm.Visit{acquire(2), release(3), acquire(1), hold}, false},
-		"two results":         {[]shm.Visit{acquire(2), use(2, 20, shm.Fills), acquire(1), hold}, false},
+		"only sends":          {[]shm.Visit{acquire(2), use(2, 20, shm.Fills), acquire(1), hold}, false},
 		"no buffered channel": {[]shm.Visit{use(2, 10, 0), use(2, 20, 0), use(1, 10, 0), hold}, false},
 		"no delay":            {[]shm.Visit{acquire(2), release(2), acquire(1)}, false},
 	} {

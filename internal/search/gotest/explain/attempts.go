@@ -18,6 +18,7 @@ type attempt struct {
 func (a attempt) environment() []string {
 	var env []string
 	for i, p := range a.pauses {
+		// Of the passes through the pause's line, the first skip do not sleep, and the next times do.
 		skip, times := p.sleepPasses()
 		env = append(env, fmt.Sprintf("%s%d=%d %d %d", sleepVariable, i, p.length.Milliseconds(), skip, times))
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/textfmt"
 )
 
-// briefGroup adds the message and the cause of a finding of windtunnel races to a short report. A service often has
+// briefGroup adds the message and the cause of a finding of `windtunnel races` to a short report. A service often has
 // several findings, and the HTML page of each finding has all its statements. So the short report keeps only the
 // requests, the table cells that differ, and the racing statements.
 func (f Finding) briefGroup(b *block) {
@@ -29,8 +29,8 @@ func (f Finding) briefGroup(b *block) {
 	b.add(screen.Plain, f.Remark)
 }
 
-// isFaultFreeRace reports whether windtunnel races has found the failure without a fault or a crash, so that its
-// statements explain it.
+// isFaultFreeRace reports whether `windtunnel races` has found the failure without a fault or a crash, so that the
+// order of the database statements explains it.
 func (f Finding) isFaultFreeRace() bool {
 	return f.Curl != "" && f.Statements != nil && f.EndedNode == "" && f.Note == "" && !f.Inexact && !f.showsSteps()
 }

@@ -25,6 +25,8 @@ func TestOnlyAShrunkFailureNamesATimerOfTheTest(t *testing.T) {
 	}
 }
 
+// Findings that need a delay at the same line or at nearby lines share a cause. Each expected name is the first test of
+// a block, followed by the number of its findings.
 func TestReportHasOneBlockPerCauseInOrderOfSeverity(t *testing.T) {
 	at := func(test string, kind Kind, line int, remark string) Finding {
 		delay := narrative.Delay{Place: gotest.Place{File: "q.go", Line: line}, Function: "Put"}

@@ -86,6 +86,7 @@ func findRemedy(
 		with := withDelay(choices, d)
 		r, err := t.Run(ctx, run.Options{Chooser: choice.NewReplayer(with, nil)})
 		passes := r.Failure == nil && r.Records.Completed > 0
+		// moved means that another subtest now fails first.
 		moved := r.Failure != nil && verdict.IsWrongResult(r.Failure) && len(failing) > 1 &&
 			firstFailed(r.Result) != subtest
 		if err == nil && (passes || moved) {

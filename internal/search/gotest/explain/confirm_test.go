@@ -82,8 +82,8 @@ func TestSleepsAreWhereGoroutinesWereDelayed(t *testing.T) {
 	}{
 		"before an operation":            {6, before, "", "SLEEP; m.Lock()"},
 		"after an unlock":                {7, after, "", "m.Unlock(); SLEEP"},
-		"after the start of another":     {8, before, "", "go f(m, c); SLEEP"},
-		"at the beginning of a started":  {9, inGoroutine, "", "go func() {SLEEP; "},
+		"after a go statement":           {8, before, "", "go f(m, c); SLEEP"},
+		"at the start of a goroutine":    {9, inGoroutine, "", "go func() {SLEEP; "},
 		"inside of a select":             {14, before, "", "SLEEP; c <- 2"},
 		"before a return":                {17, before, "", "SLEEP; return"},
 		"after a call that returns":      {32, after, "Send", "defer SLEEP; return s.Send(1)"},
@@ -91,7 +91,7 @@ func TestSleepsAreWhereGoroutinesWereDelayed(t *testing.T) {
 		"before a case that sends":       {30, before, "", "SLEEP; select {"},
 		"before a started method":        {28, inGoroutine, "", "go func() { SLEEP; s.Start() }()"},
 		"after a deferred unlock":        {24, after, "Unlock", "defer SLEEP; defer m.Unlock()"},
-		"at the end of a literal":        {38, before, "", "defer close(c); defer SLEEP"},
+		"at the end of a func literal":   {38, before, "", "defer close(c); defer SLEEP"},
 		"after an unknown deferred call": {44, after, "func1", "defer SLEEP; defer stop()"},
 		"at the end of WaitGroup.Go": {
 			47, atEnd, "func1", "wg.Go(func(f func()) func() { return func() { f(); SLEEP } }(s.Start))",
@@ -265,7 +265,7 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 			"plain go test, with a sleep of 20ms at a.go:1: all of 20 runs fail in the same way",
 		},
 		{
-			"two are needed, one of them longer",
+			"two sleeps are needed, one of them longer",
 			[]pause{at(1, 0), at(3, 1), at(1, 2), at(4, 3), at(5, 4), at(2, 5), at(6, 6)},
 			func(ms map[int]int64) bool { return ms[1] > 0 && ms[2] > ms[1] },
 			"plain go test, with sleeps of 20ms at a.go:1 and 40ms at a.go:2: all of 20 runs fail in the same way",
@@ -277,7 +277,7 @@ func TestOnlyNeededPausesAreShown(t *testing.T) {
 			"plain go test, with a sleep of 20ms at a.go:1: none of 20 runs fails in this way",
 		},
 		{
-			"none was needed", nil,
+			"no sleep is needed", nil,
 			func(map[int]int64) bool { return true },
 			"plain go test, as it is: all of 20 runs fail in the same way",
 		},

@@ -68,10 +68,10 @@ type Finding struct {
 	// Statements has the statements that the cluster's databases received; nil if there are no databases.
 	Statements *narrative.Statements `json:"statements,omitempty"`
 	// LastLines is what the cluster's nodes have printed last, and Log the file with all their output.
-	LastLines narrative.Log `json:"last_lines,omitempty"`
-	Log       string        `json:"log,omitempty"`
-	narrative.Conditions
-	verdict.Details
+	LastLines            narrative.Log `json:"last_lines,omitempty"`
+	Log                  string        `json:"log,omitempty"`
+	narrative.Conditions               // how the failing run differs from the baseline, apart from delays and faults
+	verdict.Details                    // the extra facts that only some kinds of failures have
 	// Native is the result of plain go test. It is nil if plain go test was not tried, and NotTried then says why.
 	Native   *Confirmation `json:"native,omitempty"`
 	NotTried string        `json:"not_tried,omitempty"`
@@ -117,7 +117,7 @@ type Finding struct {
 	OnlyInSearch bool `json:"-"`
 
 	hasNodes bool
-	ownTimer gotest.Place // see narrative.Narrative.OwnTimer
+	ownTimer gotest.Place // the line of a sleep or timeout after which the test checks its result too early
 }
 
 // Name returns the name of the subtest, or else of the test.
@@ -148,7 +148,8 @@ func (f *Finding) Describe(a narrative.Narrative) {
 	if a.Passing != nil {
 		f.PassesWith, f.PassingSteps, f.PassingSubtest = a.Passing.Delays, a.Passing.Steps, a.Passing.Subtest
 	}
-	// The kind Timing says that a timer fires during the delay. NoTimeout says that this timer is no timeout.
+	// The kind Timing says that a timer fires during the delay. NoTimeout says that only tickers or pauses expire then,
+	// and no timeout.
 	if f.Kind == Timing && a.NoTimeout {
 		f.Kind = KindOf(a.Failure, nil)
 	}

@@ -45,7 +45,8 @@ func TestReportShowsTheLinesOfTheProgram(t *testing.T) {
 	finding := Finding{
 		Package: "example.com/m/queue", Test: "TestX", Kind: WrongResult, Key: "queue_test.go:9",
 		Message: "got 1\nwant 2", Times: 3, Runs: 100, Replay: "windtunnel test --replay x.json",
-		// Native is the result of plain go test with an inserted sleep: here 20 ms, at executions 1 to 20 of the line.
+		// Native is the result of plain go test with an inserted sleep. Here the sleep lasts 20 ms, and occurs the
+		// first 20 times that the line is executed.
 		Native: &Confirmation{Places: []SleepSite{{a.Delays[0].Place, 20, 1, 20}}, Runs: 20, Failed: 12},
 	}
 	finding.Describe(a)

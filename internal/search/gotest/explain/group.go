@@ -18,9 +18,9 @@ import (
 // delayedLines returns a key for the lines at which goroutines must be delayed to cause a finding, or to make its test
 // pass. Findings with equal keys form a group. The key is empty if the finding must not be grouped.
 func (f Finding) delayedLines() string {
-	// Counts: the finding fails the search. Remark: it could not be fully shrunk, for example. Machines and Statements:
-	// the faults of a cluster's nodes, and the statements of its databases. Usual: the run has the conditions of the
-	// baseline, such as its date.
+	// Counts says that the finding fails the search. Remark is a caveat, for example that it could not be fully shrunk.
+	// Machines has the faults of a cluster's nodes, and Statements has the statements of its databases. Usual says that
+	// the run has the conditions of the baseline, such as its date.
 	if !f.Counts() || f.Remark != "" || len(f.Machines) > 0 || f.Statements != nil || !f.Usual() ||
 		len(f.Delays) > narrative.MaxDelays {
 		return ""
@@ -79,7 +79,7 @@ func (f Finding) Severity() int {
 		return 3 * kinds
 	case f.Note != "":
 		return 2 * kinds
-	case f.Title != "": // Findings of windtunnel races keep their given order.
+	case f.Title != "": // Only findings of the command "windtunnel races" have a Title. They keep their given order.
 		return 0
 	case f.Kind == Timing || verdict.InTestCode(&explore.Failure{Key: f.Key}):
 		return kinds + int(f.Kind)
@@ -89,7 +89,8 @@ func (f Finding) Severity() int {
 
 // incompleteness is a sort key that puts fully shrunk findings first, so that one of them represents their cause.
 func (f Finding) incompleteness() int {
-	if f.Remark == "" || f.Title != "" { // Findings of windtunnel races keep their given order.
+	// Findings of the command "windtunnel races" have a Title, and keep their order.
+	if f.Remark == "" || f.Title != "" {
 		return 0
 	}
 	return 1

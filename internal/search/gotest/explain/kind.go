@@ -57,7 +57,7 @@ func KindOf(f *explore.Failure, choices explore.Choices) Kind {
 		return Broken
 	case s == verdict.Deadlock, s == verdict.CallHangs:
 		return Deadlock
-	case s == verdict.Leak, s == verdict.CallsLeak, s == verdict.LostSlot:
+	case s == verdict.Leak, s == verdict.CallsLeak, s == verdict.LostSlot: // LostSlot: a pool's slot is never freed
 		return Leak
 	case crash && !verdict.InTestCode(f):
 		return Crash

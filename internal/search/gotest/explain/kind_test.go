@@ -12,6 +12,7 @@ import (
 )
 
 func TestKindsThatAreBugsOfTheProgramSortFirst(t *testing.T) {
+	// late has the choices of a run in which a goroutine is delayed for some virtual time.
 	late := explore.Choices{"stall g1 7": int(overlay.MinStall), "seed program 0": 2}
 	for _, c := range []struct {
 		key     string

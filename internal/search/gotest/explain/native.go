@@ -71,8 +71,9 @@ func (w *watchedOutput) Write(data []byte) (int, error) {
 func (w *watchedOutput) Reset()         { w.text = nil }
 func (w *watchedOutput) String() string { return string(w.text) }
 
-// buildNative builds the tests of the package with a sleep inserted at each pause, and with the source files in more.
-// It writes the binary and the changed files to folder.
+// buildNative builds the tests of the package as ordinary Go, with the additional source files in more. It inserts a
+// sleep at each pause, which is a place where a goroutine must wait to reproduce the order of a failing run. It writes
+// the binary and the changed files to folder.
 func (x Explainer) buildNative(
 	ctx context.Context, p gotest.Package, folder string, pauses []pause, more map[string][]byte,
 ) (plainBinary, error) {

@@ -22,7 +22,7 @@ type pause struct {
 	rival  bool
 	length time.Duration // 0 for no sleep
 	pass   int           // how often goroutines had passed the line before the delay, in the failing run
-	once   bool          // Only the pass through the line with that number sleeps.
+	once   bool          // only the pass that the field pass numbers sleeps, and no pass near it
 	// simple keeps the sleep out of expressions. A sleep within an expression needs type parameters.
 	simple bool
 	// withinCall puts the sleep into the function of the standard library that the line calls.

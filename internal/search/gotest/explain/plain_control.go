@@ -28,8 +28,9 @@ type PlainControl struct {
 	Folder  string // where to build a binary that Builds lacks; the caller removes the folder
 }
 
-// Bounds of the number and the time of control runs. A test that fails in one run of five passes minControlRuns runs
-// with a probability of 1 %, and a test that fails in one run of twenty passes maxControlRuns runs with 0.6 %.
+// These constants bound the number and the duration of control runs. A test that fails in one run of five passes
+// minControlRuns runs with a probability of 1 %, and a test that fails in one run of twenty passes maxControlRuns runs
+// with a probability of 0.6 %. nativeTimeout is the time limit of one run with plain go test.
 const (
 	minControlRuns, maxControlRuns = 20, 100
 

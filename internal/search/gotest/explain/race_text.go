@@ -20,8 +20,9 @@ func (f Finding) race(b *strings.Builder) {
 	writeSteps(b, "the order in which it passes:", f.PassingSteps)
 }
 
-// delays writes the delays that decide whether the test fails. It says that none is needed only if the run has the
-// conditions of the baseline (Usual), and no interrupt has prevented the run that shows its delays (Undescribed).
+// delays writes the delays that decide whether the test fails. If there are none, it says so, but only if that is
+// certain: the run must have had the conditions of the baseline (f.Usual), and the search must not have been
+// interrupted before the run that lists the delays (f.Undescribed).
 func (f Finding) delays(b *strings.Builder) {
 	switch {
 	case len(f.Delays) > narrative.MaxDelays:

@@ -21,7 +21,7 @@ func (g goal) wants(f explain.Finding) bool {
 	switch g.phase {
 	case otherMessage: // The search looks for a failure at the log's line, but with another message.
 		return g.hasOtherMessage(f)
-	case raceCheck: // The search looks for a data race behind a tight timeout.
+	case raceCheck: // The search checks whether a failure from a too short timeout hides a data race.
 		return needsNoTiming(f) && !g.postpones(f)
 	default:
 		return g.isWanted(f) && !g.postpones(f)

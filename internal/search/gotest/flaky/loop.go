@@ -103,7 +103,8 @@ func (l *looper) run(ctx context.Context, limit time.Duration, isFirst bool) (sp
 			continue
 		}
 		took := l.turn(ctx, v, min(turnLength, limit-spent), limit-spent)
-		// The whole package has given no result, and would only be slower with the race detector.
+		// The variant that runs all tests of the package has given no result, so end the other such variants too: with
+		// the race detector they would only be slower.
 		if v.runsBeside == inPackage && v.runs == 0 {
 			l.endPackage(v)
 		}

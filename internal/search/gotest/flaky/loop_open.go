@@ -52,7 +52,7 @@ func (l *looper) open(ctx context.Context, patterns []string) (err error) {
 		test := loop.Test{Package: p, Name: l.target.Test, Tags: c.Tags, Outside: c.Outside, Tree: c.Tree}
 		for _, race := range races {
 			b := &plainBinary{Test: test, race: race, oneRound: p.Ginkgo} // Ginkgo refuses -count.
-			// The company is what runs beside the test.
+			// The test runs alone, under CPU load, or beside the other tests of its package.
 			for _, company := range []company{alone, underLoad, inPackage} {
 				l.variants = append(l.variants, &variant{binary: b, runsBeside: company})
 			}

@@ -24,6 +24,7 @@ func (l *looper) addTo(r *search.Result) {
 			r.Findings[at].Loop = looped
 			continue
 		}
+		// Only says that the simulation has not found the failure. Needs lists the conditions under which it occurs.
 		looped.Only, looped.Needs, looped.Output = true, s.Needs, gotest.LastLines(s.Output, maxLoopOutput)
 		file, err := s.test.File(s.Sighting)
 		if err != nil {

@@ -55,6 +55,7 @@ func TestTimeoutOfTheLoopIsNeitherFailureNorPass(t *testing.T) {
 	require.Equal(t, "1 run timed out", l.account().Doubts())
 }
 
+// seekLoopFailure makes the search look for the first failure of the loop that the simulation has not found yet.
 func TestSimulationLooksForEachFailureOfTheLoop(t *testing.T) {
 	var ts targetSearch
 	for _, key := range []string{"a_test.go:3", "a_test.go:9"} {

@@ -84,11 +84,11 @@ type phase int
 // The phases, in their order.
 const (
 	firstLoop    phase = iota // gives the loop a short first turn
-	firstPass                 // gives each stage firstPassRuns
+	firstPass                 // gives each stage up to firstPassRuns runs
 	secondPass                // gives the remaining time to the stages that have used up firstPassRuns
 	lastLoop                  // gives the loop the time that is still left
 	thirdPass                 // looks for the failure that lastLoop has found
-	otherMessage              // explains a failure that the passes ignored because the log has another message
+	otherMessage              // explains a failure that was ignored because the user's log has another message
 	raceCheck                 // looks for a data race behind a tight timeout
 )
 
@@ -104,7 +104,7 @@ type step struct {
 	stage  stage
 	stages []stage // all stages of its pass
 	seeds  int
-	base   uint64
+	base   uint64 // the base seed of the search
 }
 
 // A doneStep is a step with its result.
@@ -125,7 +125,7 @@ type plan struct {
 	target Target
 	done   []doneStep
 
-	found       bool // The simulation has the wanted failure.
+	found       bool // A simulated run has had the wanted failure: the one that the user is looking for.
 	onlyTiming  bool // All failures of the simulation have needed the delays of a busy machine.
 	ignored     bool // A run has failed at a wanted line with another message.
 	canLoopMore bool // The loop can use more time.

@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
-// Options are the settings that only --flaky has.
+// Options configure the search of windtunnel test --flaky, in addition to the general search.Config.
 type Options struct {
 	Packages []string // if not empty, these patterns replace the packages that a CI log names
 	Loop     bool     // Also repeat the tests with plain go test, and search them beside their packages' other tests.
@@ -138,9 +138,10 @@ func (ts *targetSearch) run(ctx context.Context, c search.Config, do searcher) {
 		done := doneStep{step: s}
 		switch {
 		case s.isLoop:
+			// The phase firstLoop gives the loop a short first turn.
 			done.took = ts.loop.run(ctx, s.limit, s.phase == firstLoop)
 			ts.result.Took += done.took
-		case s.phase == otherMessage:
+		case s.phase == otherMessage: // This phase explains the failure in ts.ignored.
 			ts.reportIgnored(do)
 		default:
 			done = ts.search(s, c, do)
@@ -171,6 +172,8 @@ func (ts *targetSearch) seekLoopFailure() {
 // find runs a search with a goal, and notes the failures that do not count.
 func (ts *targetSearch) find(c search.Config, g goal, do searcher) (search.Result, error) {
 	var mu sync.Mutex // guards ts during the search
+	// Wanted selects the failures that end the search, and MayBeTimeout the failures that get a control run without
+	// long delays. Postpones selects failures that may hide the wanted failure; the search does not report them.
 	c.Wanted = g.wants
 	c.MayBeTimeout = func(f explain.Finding) bool {
 		mu.Lock()
@@ -183,6 +186,7 @@ func (ts *targetSearch) find(c search.Config, g goal, do searcher) (search.Resul
 	c.Postpones = func(f explain.Finding) bool {
 		mu.Lock()
 		defer mu.Unlock()
+		// The phase raceCheck only looks for a data race behind a tight timeout.
 		if g.postpones(f) && g.phase != raceCheck {
 			ts.ignored = cmp.Or(ts.ignored, &ignoredFailure{f.Key, f.Message, c, g})
 		}
@@ -243,6 +247,7 @@ func (ts *targetSearch) configOf(s stage, c search.Config) search.Config {
 	c.Pattern, c.WholeSuites, c.Race, c.Beside = ts.pattern(s.whole), s.whole || s.beside, s.race, s.beside
 	c.Busy, c.LongDelays = s.delays == busy, s.delays == long
 	if s.delays != short {
+		// These optional features of the simulation add places at which goroutines can be delayed.
 		c.Features = settings.BusyFeatures
 	}
 	return c

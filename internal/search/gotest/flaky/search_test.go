@@ -161,7 +161,7 @@ func TestSearchDoesNotPassIfOneStageCannotTell(t *testing.T) {
 	require.Equal(t, search.Undecided, r.Flaky[0].Outcome)
 }
 
-// The loop repeats the test with plain go test.
+// The loop repeats the test with plain go test. In a plan, periods of the loop alternate with simulated searches.
 func TestLoopTakesTurnsWithTheSearches(t *testing.T) {
 	p := plan{config: search.Config{For: time.Minute, Seeds: 10}, canLoopMore: true}
 	var steps []string

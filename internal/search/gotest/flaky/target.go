@@ -130,7 +130,9 @@ func cluesOf(f explain.Finding) []clue {
 		c.file, c.line = path.Base(at[1]), at[2]
 	}
 	switch c.symptom {
-	case "", verdict.LostSlot: // a log shows a lost slot of a buffered channel as a failed check
+	// LostSlot is a failed check in a run in which a goroutine has kept a slot of a buffered channel. A log shows only
+	// the failed check.
+	case "", verdict.LostSlot:
 		c.symptom, c.gist, c.inLibrary = "", message.Of(f.Message), strings.Contains(f.Key, "/src/testing/testing.go:")
 	case verdict.Panics, verdict.FatalError:
 		c.symptom, c.gist = verdict.Panics, message.Of(f.Message)

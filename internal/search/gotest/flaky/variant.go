@@ -54,7 +54,7 @@ func (v *variant) isUntried() bool { return v.runsBeside == alone && v.spent == 
 
 // next returns the variant that is furthest behind its share of the time, among those that have not ended and that
 // isOpen accepts. It returns nil if there is none. Variants that run the whole package get half a share, because they
-// mostly run other tests.
+// mostly run other tests. Variants take turns, each of which lasts for turnLength.
 func next(variants []*variant, isOpen func(*variant) bool) *variant {
 	open := slices.DeleteFunc(slices.Clone(variants), func(v *variant) bool {
 		return v.endReason != "" || v.runsBeside == underLoad && v.binary.firstPassed == nil || !isOpen(v)
@@ -90,7 +90,8 @@ func (v *variant) mode(cores int) loop.Mode {
 	if b.oneRound || m.WholePackage {
 		m.Rounds = 1
 	}
-	m.Spins = b.oneProcess && v.runsBeside == underLoad // The caller keeps all CPUs busy instead.
+	// With Spins, the caller creates the load by keeping all CPUs busy, because no further processes may run.
+	m.Spins = b.oneProcess && v.runsBeside == underLoad
 	if b.firstPassed == nil || b.oneProcess || m.WholePackage {
 		return m
 	}

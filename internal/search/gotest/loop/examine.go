@@ -60,8 +60,8 @@ func (s sample) isConstant() bool {
 	return s.Failed > 0 && s.Failed == s.Runs && slices.Min(s.rounds) == slices.Max(s.rounds)
 }
 
-// excludes reports whether chance is ruled out if the given number of processes pass in a row, in view of the failure
-// rate of the sample.
+// excludes reports whether it is unlikely, at the failure rate of the sample, that the given number of processes pass
+// in a row by chance.
 func (s sample) excludes(clean int) bool {
 	return math.Pow(float64(s.Runs)/float64(s.Runs+clean), float64(s.Failed)) < risk
 }

@@ -35,8 +35,8 @@ var (
 	skipLine = regexp.MustCompile(`--- SKIP: (\S+)`)
 )
 
-// read returns what the output of a process says about the test. The process may have run the test several times, in
-// rounds. succeeded reports that its exit code was 0.
+// read returns what the output of a process says about the test. The process is one of the loop, which repeats a test
+// with ordinary go test. It may have run the test several times, in rounds. succeeded reports that its exit code was 0.
 func (t Test) read(m Mode, output string, succeeded bool) (e Ended) {
 	if m.IsPlain() {
 		return t.readPlain(output, succeeded)

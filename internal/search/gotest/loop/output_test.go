@@ -50,7 +50,7 @@ func TestOutputNamesTheFailureOfItsTest(t *testing.T) {
 		"own message":   {true, run + other + check + "=== NAME  TestA\n" + helper + failed, "a_test.go:3", 0},
 		"parallel race": {true, run + other + race + raced + failed, "data race at a.go:6", 0},
 	} {
-		// The last argument of read says that the exit code was not 0.
+		// The last argument of read, false, says that the process has exited with a code other than 0.
 		e, key := test.read(Mode{WholePackage: c.wholePackage}, strings.ReplaceAll(c.output, "@", module), false), ""
 		if e.Failure != nil {
 			key = e.Failure.Key

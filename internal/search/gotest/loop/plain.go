@@ -10,8 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 )
 
-// Whole is what a process of the plain run, which runs all tests of a package, has shown beyond the test that Test.Name
-// selects.
+// Whole has the results of a whole process of the plain run. That process runs all tests of a package, not only the
+// test that Test.Name selects.
 type Whole struct {
 	Failures []verdict.TestFailure
 	EndedBy  string          // the test that kept the process from running the other tests, or ""
@@ -46,8 +46,8 @@ func (e Ended) HasPassed(test string) bool {
 	return strings.Contains(e.Output, "--- PASS: "+test+" (")
 }
 
-// readRefused returns the failures of a process of the plain run that the firewall has refused a write or a connection.
-// The exit code of such a process is not known, so failures that consist only of an exit are left out.
+// readRefused returns the failures of a process of the plain run, after the firewall has refused one of its writes or
+// connections. The exit code of such a process is not known, so failures that consist only of an exit are left out.
 func (t Test) readRefused(output string, view sourcetree.View) Ended {
 	e := t.readPlain(view.UserPaths(output), false)
 	e.Failures = withoutExits(e.Failures)

@@ -56,7 +56,8 @@ func (e Ended) Account() account.Account {
 	return account.OfSetAside(account.NotRun, 1)
 }
 
-// Run runs one process with a time limit. An error means that the process says nothing about the test.
+// Run runs one process with a time limit. An error means that the process says nothing about the test. The Mode says
+// how the test is repeated, for example in how many rounds and in how many processes at once.
 //
 // The limit is enforced by a signal. -test.timeout keeps the default value of go test, because a test can read its
 // deadline. A process of the plain run has only the limits of go test.

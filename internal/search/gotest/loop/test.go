@@ -27,7 +27,7 @@ type Mode struct {
 	Short        bool     `json:"short,omitempty"`
 	Skip         string   `json:"skip,omitempty"`  // the value of -skip
 	Args         []string `json:"args,omitempty"`  // the flags of the tests themselves
-	Spins        bool     `json:"spins,omitempty"` // The caller keeps all CPUs busy meanwhile.
+	Spins        bool     `json:"spins,omitempty"` // the caller keeps all CPUs busy while the processes run
 	// Run is the value of -run in the plain run of a search (one ordinary go test of the package), and empty in a loop.
 	// A process with Run is the same as under go test, and the failures of all of its tests are read.
 	Run string `json:"run,omitempty"`

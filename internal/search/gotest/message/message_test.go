@@ -60,6 +60,7 @@ func TestWholeMessagesDifferInWordsButNotInValuesOrOrder(t *testing.T) {
 		{"panic: closed [recovered, repanicked]", "panic: closed", false},
 		{"stuck\ngoroutine 7 [select]:\na.read()", "stuck\ngoroutine 9 [chan send]:\na.write()", false},
 	} {
+		// Phrases reduces a message to its words. A Vocabulary would restrict them to words that occur in the program.
 		a, b := (*Vocabulary)(nil).Phrases(c.a), (*Vocabulary)(nil).Phrases(c.b)
 		require.Equal(t, c.differs, a != b, "%q and %q", a, b)
 	}

@@ -75,7 +75,7 @@ func signOf(line string) string {
 	return line[:1]
 }
 
-// withoutUnchanged trims lines, and leaves out those that a diff shows as context, or has only moved.
+// withoutUnchanged trims lines, and leaves out the lines that a diff shows as context, or has only moved.
 func withoutUnchanged(lines []string) []string {
 	contentOf := func(line string) string { return strings.TrimSuffix(strings.TrimSpace(line[1:]), ",") }
 	added := map[string]int{} // negative for a line that is removed more often than it is added

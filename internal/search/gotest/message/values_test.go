@@ -39,7 +39,8 @@ func TestMessagesMatchIfTheyDifferOnlyInValuesThatVariedBefore(t *testing.T) {
 		{"2000-01-01T00:00:01Z: 1", "2000-01-01T00:00:01Z: 1", "2031-05-06T10:11:12.5+02:00: 1", true},
 		{"2000/01/01 00:00:01 1", "2000/01/01 00:00:01 1", "2000/01/01 00:00:01 2", false},
 	} {
-		var v *Vocabulary // nil: no word counts as a value just because the program's binary lacks it
+		var v *Vocabulary // the nil Vocabulary treats no ordinary word as a value that was made at run time
+		// fixed has the values, such as numbers, that were the same in both earlier messages.
 		fixed := v.Values(c.first).Common(v.Values(c.second))
 		require.Equal(t, c.isSame, len(fixed.Common(v.Values(c.now))) == len(fixed), "%+v: %q", c, fixed)
 	}

@@ -11,7 +11,7 @@ import (
 // only what a report shows.
 
 var (
-	// listItem matches up to the next comma outside of a string.
+	// listItem matches a text up to the next comma that is outside of a string.
 	listItem = regexp.MustCompile(`(?:'[^']*'|[^,])+`)
 	// itemColumn matches the column in an item (a comma-separated part of a statement). It skips the beginning of the
 	// statement and the name of the table.

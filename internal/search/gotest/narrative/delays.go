@@ -62,9 +62,10 @@ func (d Delay) InProduct() bool {
 // maxCallers is the number of callers that a delay names.
 const maxCallers = 3
 
-// delays describes the delays of a run.
+// delays describes the delays of a run. A storyteller turns the events of a run into the parts of a report.
 func (t storyteller) delays(r overlay.Result) (delays []Delay) {
 	for _, taken := range r.Delays {
+		// Site returns the delayed operation of the standard library, and the frame to report for it.
 		operation, at := t.Package.Site(taken.Stack)
 		if taken.Point == 0 { // Point 0 stands for the goroutine's start.
 			operation, at = t.Package.CallSite(taken.Stack)

@@ -80,7 +80,7 @@ func operationsOf(r overlay.Result) ([]shm.Operation, map[uint32]overlay.Taken) 
 	return append(operations, pending...), stacks
 }
 
-// passOf returns how often goroutines had performed the point's operation at the point's line before this point.
+// passOf returns how often goroutines have performed the same operation at the same line before they reach this point.
 func (t narrator) passOf(r overlay.Result, point overlay.Taken) int {
 	_, at := t.Package.Site(point.Stack)
 	return passesAt(r, point, at)

@@ -36,8 +36,8 @@ func newSelection(l *timeline, end int) *selection {
 	}
 }
 
-// promote makes events at least as important as the given rank; a smaller rank is more important. A rank matters only
-// if its event is chosen.
+// promote makes events at least as important as the given rank. From the most important on, the ranks are decisive,
+// closest, adjacent, supporting, remote and background. A rank matters only if its event is chosen.
 func (s *selection) promote(r rank, indexes ...int) {
 	for _, i := range indexes {
 		s.ranks[i] = min(r, s.rankOf(i))
@@ -64,7 +64,8 @@ func (s *selection) add(limit int, indexes ...int) {
 func (s *selection) indexes() []int { return slices.Sorted(maps.Keys(s.chosen)) }
 
 // addRace chooses the operations whose order a delay changes. v is the selection's run, and v.at is the position of the
-// delay in it. r.with is the run that has the delay.
+// delay in it. r.with is the run that has the delay. s.around(g, from, step, n) returns up to n events of goroutine g
+// from an index on: forwards if step is 1, and backwards if it is -1.
 func (s *selection) addRace(r race, v view) {
 	rivals := r.rivalsIn(v)
 	s.add(len(s.events), v.at)

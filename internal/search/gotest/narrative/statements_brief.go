@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// ShowNoCause reports whether the database statements of a run show no cause of its failure. It is true for nil.
+// ShowNoCause reports whether the database statements of a run show no cause of its failure: they form no anomaly, and
+// the run has no concurrent requests, whose statements would be in OfRequests. It is true for nil.
 func (all *Statements) ShowNoCause() bool {
 	return all == nil || all.Anomaly == "" && len(all.OfRequests) == 0
 }

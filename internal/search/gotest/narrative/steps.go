@@ -173,8 +173,10 @@ func (l *timeline) failure(f *explore.Failure) (goroutine uint32, end int) {
 	if f == nil || f.Invariant || l.running == 0 {
 		return 0, end
 	}
+	// A check of the test has failed if there is no symptom. The symptom LostSlot is such a failure, too, in a run that
+	// has also leaked a slot of a buffered channel.
 	switch verdict.SymptomOf(f) {
-	case "", verdict.LostSlot: // a failed check; LostSlot: with a leaked slot of a buffered channel
+	case "", verdict.LostSlot:
 		if l.failed != 0 {
 			return l.failed, l.failedAt
 		}
@@ -248,7 +250,7 @@ func (t storyteller) steps(s *selection, stuckBefore int) []Step {
 	return steps
 }
 
-// step describes an event. stuck says that a wait that never ends should get a note. It is not ok if the event only
+// step describes an event. stuck says that a wait that never ends should get a note. ok is false if the event only
 // evaluates an operand of a select statement, and has no part in the race.
 func (t storyteller) step(s *selection, at int, stuck bool) (_ Step, ok bool) {
 	e, point := s.events[at], s.stacks[s.events[at].stack]

@@ -52,7 +52,8 @@ func listed(steps []Step) (lines []string) {
 	return lines
 }
 
-// The reader never continues in the failing run, so only the passing run shows which lock it would have taken.
+// In the failing run the reader is delayed and never continues, so only the passing run shows which lock it would have
+// taken.
 func TestOvertakingOperationIsFoundAmongTheStepsOfAPollingLibrary(t *testing.T) {
 	const reader, poller, closer = 1, 2, 3
 	library := func(function string, line int) overlay.Frame {

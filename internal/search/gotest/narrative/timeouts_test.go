@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
+// A script builds the operation log of a run. fire adds a timer that wakes a goroutine in a select statement.
 func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
 	// The first three constants are goroutines, and the other two are cases of a select statement.
 	const test, writer, flusher, tick, timeout = 1, 2, 3, -1, -2
@@ -26,11 +27,11 @@ func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
 		took   time.Duration // how long the passing run takes; the timer fires at 5
 		want   bool          // the timer counts as usual, and not as a timeout
 	}{
-		"ticker":                 {flusher, tick, overlay.MinStall, 9, true},
-		"timeout beside it":      {flusher, timeout, overlay.MinStall, 9, false},
-		"sleep of the test":      {test, tick, overlay.MinStall, 9, false},
-		"usually after the test": {flusher, tick, overlay.MinStall, 4, false},
-		"long delay":             {flusher, tick, overlay.MaxLongStall, 9, false},
+		"a ticker fires in both runs":   {flusher, tick, overlay.MinStall, 9, true},
+		"the select takes its timeout":  {flusher, timeout, overlay.MinStall, 9, false},
+		"the timer wakes the test":      {test, tick, overlay.MinStall, 9, false},
+		"the passing run ends too soon": {flusher, tick, overlay.MinStall, 4, false},
+		"the delay is a long stall":     {flusher, tick, overlay.MaxLongStall, 9, false},
 	} {
 		var failing, passing script
 		fire(&passing, c.woken, tick)
@@ -41,6 +42,7 @@ func TestATimerThatAlsoFiresInThePassingRunIsNoTimeout(t *testing.T) {
 	}
 }
 
+// ownTimer returns the line of the test at which a timer has woken the failing goroutine during the delay.
 func TestATimerOfTheTestIsNamedOnlyIfTheCheckFailsDuringTheDelay(t *testing.T) {
 	const test, writer = 1, 2
 	sleep := productFrame("TestX", 7)

@@ -11,7 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 )
 
-// committed returns the transactions of simple queries to PostgreSQL, each of which changes a row.
+// committed returns one committed transaction for each of the PostgreSQL queries. Each query has changed one row.
 func committed(queries ...string) []*dbwire.Transaction {
 	message := func(kind, body string) []byte {
 		return append(binary.BigEndian.AppendUint32([]byte(kind), uint32(4+len(body))), body...)

@@ -54,7 +54,7 @@ func Timeouts(p gotest.Package, r overlay.Result) (all []Timeout) {
 		case o.Action == shm.Blocks:
 			blockedAt[g] = o.Stack
 		case o.Action != shm.IsWoken, isDelayed[g]:
-		case o.Waker == 0 && !hasBlocked:
+		case o.Waker == 0 && !hasBlocked: // A Waker of 0 is a timer, which here starts a new goroutine.
 			ofTimer[g] = now > 0
 		case o.Waker == 0, ofTimer[o.Waker]: // A context's timer starts a goroutine that wakes the waiters.
 			add(blockedAt[g])

@@ -19,8 +19,8 @@ import (
 // logs matches the functions of a logger. It ignores a type that is named just Log, which is often a write-ahead log.
 var logs = regexp.MustCompile(`(?i)logger\.\w+$|(^|\.)((debug|info|warn|warning|trace|log|print)(f|ln|w)?|errorf)$`)
 
-// shownFrame returns the frame of stack that a report shows for an operation in the frame at, and the function that the
-// shown frame calls. callee is empty if the shown frame is at itself.
+// shownFrame returns the frame of stack that a report shows for an operation, and the function that the shown frame
+// calls. The parameter at is the operation's own frame. If that frame is shown, callee is empty.
 func (t storyteller) shownFrame(stack []overlay.Frame, at overlay.Frame) (shown overlay.Frame, callee string) {
 	first := slices.Index(stack, at)
 	if first < 0 || !OriginOf(t.Package, at.File).inModule() {

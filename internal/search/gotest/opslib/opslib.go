@@ -84,7 +84,8 @@ func relocate(text []byte) []byte {
 
 // withFiles adds files to an overlay as if GOFLAGS had named them, so that every build and go list sees them.
 func withFiles(o overlay.Overlay, files map[string][]byte, scratch string) (overlay.Overlay, error) {
-	// plain has the files that the user's own -overlay replaces, and seeded the files that windtunnel's overlay does.
+	// plain has the files that the user's own -overlay replaces. seeded has the files that windtunnel's overlay
+	// replaces.
 	plain, errPlain := o.Toolchain.Replaced()
 	seeded, errSeeded := gotool.ReadOverlay(o.File, ".")
 	if err := errors.Join(errPlain, errSeeded, os.MkdirAll(filepath.Join(scratch, "seeded"), 0o700)); err != nil {

@@ -36,22 +36,22 @@ func TestAPassHoldsOnlyWhileItsInputsStayTheSame(t *testing.T) {
 		before, after func(*cached) // changes before and after the result is stored
 		want          bool          // whether the cache still reports a pass
 	}{
-		"no change":         {nothing, nothing, true},
-		"another file":      {nothing, func(c *cached) { c.write("unread", "b") }, true},
-		"a file":            {nothing, func(c *cached) { c.write("input", "longer") }, false},
-		"a missing file":    {nothing, func(c *cached) { c.write("missing", "") }, false},
-		"a listed folder":   {nothing, func(c *cached) { c.write("listed/a", "longer") }, false},
-		"after chdir":       {nothing, func(c *cached) { c.write("other/a", "longer") }, false},
-		"a variable":        {nothing, func(c *cached) { c.t.Setenv("PLAIN_INPUT", "") }, false},
-		"GODEBUG":           {nothing, func(c *cached) { c.t.Setenv("GODEBUG", "x=1") }, false},
-		"the binary":        {nothing, func(c *cached) { c.write("a.test", "b") }, false},
-		"the pattern":       {nothing, func(c *cached) { c.mode.Run = "TestA" }, false},
-		"the detector":      {nothing, func(c *cached) { c.mode.Race = true }, false},
-		"go clean":          {nothing, func(c *cached) { c.cache.expired = c.began }, false},
-		"a write meanwhile": {func(c *cached) { c.began = time.Now().Add(-time.Hour) }, nothing, false},
-		"a cut log":         {func(c *cached) { c.log += "open x" }, nothing, false},
-		"an unknown line":   {func(c *cached) { c.log += "dial x\n" }, nothing, false},
-		"no log":            {func(c *cached) { c.log = "" }, nothing, false},
+		"no change":           {nothing, nothing, true},
+		"another file":        {nothing, func(c *cached) { c.write("unread", "b") }, true},
+		"a file":              {nothing, func(c *cached) { c.write("input", "longer") }, false},
+		"a missing file":      {nothing, func(c *cached) { c.write("missing", "") }, false},
+		"a listed folder":     {nothing, func(c *cached) { c.write("listed/a", "longer") }, false},
+		"after chdir":         {nothing, func(c *cached) { c.write("other/a", "longer") }, false},
+		"a variable":          {nothing, func(c *cached) { c.t.Setenv("PLAIN_INPUT", "") }, false},
+		"GODEBUG":             {nothing, func(c *cached) { c.t.Setenv("GODEBUG", "x=1") }, false},
+		"the binary":          {nothing, func(c *cached) { c.write("a.test", "b") }, false},
+		"the pattern":         {nothing, func(c *cached) { c.mode.Run = "TestA" }, false},
+		"the race detector":   {nothing, func(c *cached) { c.mode.Race = true }, false},
+		"go clean -testcache": {nothing, func(c *cached) { c.cache.expired = c.began }, false},
+		"a file, in mid-run":  {func(c *cached) { c.began = time.Now().Add(-time.Hour) }, nothing, false},
+		"a truncated log":     {func(c *cached) { c.log += "open x" }, nothing, false},
+		"an unknown line":     {func(c *cached) { c.log += "dial x\n" }, nothing, false},
+		"no log":              {func(c *cached) { c.log = "" }, nothing, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			folder := t.TempDir()

@@ -12,9 +12,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// Judge makes the control runs for a failure of a run. It returns why the failure does not count, or "". If the
-// reason's effect is account.Doubtful or account.Unchecked, why describes it for the user. Call Judge only while
-// windtunnel runs nothing else.
+// Judge makes the control runs for a failure of a run. It returns the reason why the failure does not count, or "" if
+// it counts. If the reason leaves the test doubtful or unchecked (account.Doubtful, account.Unchecked), the error why
+// explains it to the user. Call Judge only while windtunnel runs nothing else.
 func (r *Runner) Judge(ctx context.Context, run *Run, f Failure) (_ account.Reason, why error) {
 	if verdict.SymptomOf(f.Failure) == verdict.DataRace {
 		return "", nil

@@ -116,8 +116,8 @@ func (w *writer) resolve(calls []*call, owned []value) ([]value, error) {
 	for _, c := range calls {
 		o := c.operation
 		number := ""
-		// Each repetition n of the call shifts its numeric arguments by program.Choices, the number of values of a
-		// type.
+		// The generated source repeats the call in a loop with the counter n. Each repetition adds program.Choices (the
+		// number of argument values of each type) to the numeric arguments, so that it uses new values.
 		if c.Repeat > 1 {
 			number = fmt.Sprintf("%d*n", program.Choices)
 		}

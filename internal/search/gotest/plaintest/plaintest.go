@@ -32,7 +32,7 @@ type Finding struct {
 
 // Source is the source of a test.
 type Source struct {
-	Name string // of the test function
+	Name string // the name of the test function
 	Text []byte
 	// Needs are the declarations of the package that the test uses, and that are in a file that imports package
 	// sim/ops.

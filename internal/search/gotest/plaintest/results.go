@@ -119,6 +119,8 @@ func (w *writer) possibleResults() ([]string, error) {
 			}
 			texts = append(texts, strings.Join(values, ", "))
 		}
+		// In a crowd, many goroutines make the same call, so the order of their results does not matter. w.before has
+		// the calls that precede the concurrent calls, and w.beside the concurrent calls of each goroutine.
 		if first := countCompared(w.before); w.program.Crowd() && len(texts) == w.recorded {
 			slices.Sort(texts[first : first+countCompared(slices.Concat(w.beside...))])
 		}

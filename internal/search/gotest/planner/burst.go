@@ -29,13 +29,14 @@ const (
 )
 
 // bursts plans the runs of burstArm, the strategy that makes bursts. A race is represented by a mutation: the delay
-// that would reverse it.
+// that would reverse it. A Feature is a hash that identifies a site or a race. Plan.generation is the position of a
+// burst in its chain, from 1, and is 0 for all other runs.
 type bursts struct {
 	quiet   burstParent      // the latest quiet run with at least minBurstRaces races
 	parents []burstParent    // bursts, each with the races that it has exposed
 	usual   map[uint64]bool  // the races of quiet runs, by unorderedPair
 	tries   map[Feature]int  // how many bursts have reversed a race
-	outside map[Feature]bool // sites outside the test's package; nil until a run is planned to record stacks
+	outside map[Feature]bool // the sites outside the test's package; nil until a burst records stacks
 }
 
 // A burstParent is a run that has passed, with the races that a burst may reverse in it.

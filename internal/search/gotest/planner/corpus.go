@@ -20,7 +20,8 @@ import (
 // it lists, or none. Such a stale entry only wastes one run.
 type Corpus map[string][]Entry
 
-// An Entry is the plan of a run, with the features for which the corpus keeps that run.
+// An Entry is the Plan of a run, which determines the run's random numbers, delays and faults, together with the
+// features for which the corpus keeps that run.
 type Entry struct {
 	Plan
 	Features []Feature `json:"features"` // sorted
@@ -143,7 +144,7 @@ func parse(text []byte) (Corpus, error) {
 }
 
 func (p Plan) validate() error {
-	if p.depth() > maxDepth {
+	if p.depth() > maxDepth { // depth counts the delays and the aims (faults at chosen messages or writes)
 		return fmt.Errorf("it has %d delays and aims, must be at most %d", p.depth(), maxDepth)
 	}
 	for _, d := range p.Delays {
@@ -168,7 +169,8 @@ func (c Corpus) WriteFolder(folder string) error {
 // has, out keeps its entries. A corpus that cannot be read is an error, but the other corpora are still merged.
 func MergeFolders(out string, folders []string) error {
 	var corpora []Corpus
-	// A separate file of the corpus counts the holds at each place in the source.
+	// mergePlaces merges a second file of each folder, which counts how often goroutines were held at each place in the
+	// source code.
 	failed := mergePlaces(out, folders)
 	for _, folder := range folders {
 		corpus, err := ReadFolder(folder)

@@ -27,7 +27,9 @@ func OrderClass(r overlay.Result) (class uint64) {
 		if v.Access == shm.Wakes || v.Access == shm.Holds || v.Access == shm.Releases {
 			continue
 		}
-		if v.InStandardLibrary() && v.Object != 0 && v.Access != shm.Signals { // Only some of these are recorded.
+		// Skip operations inside the standard library, because only some of them are recorded. Signals, such as closing
+		// a channel, still count.
+		if v.InStandardLibrary() && v.Object != 0 && v.Access != shm.Signals {
 			continue
 		}
 		// Site identifies the operation's lines in the module, and Dependency its lines in other modules. Inner is not
@@ -35,6 +37,8 @@ func OrderClass(r overlay.Result) (class uint64) {
 		name := choice.Mix(goroutines[v.Goroutine]+uint64(v.Goroutine), uint64(v.Site)<<32|uint64(v.Dependency))
 		if v.Object != 0 || v.Inner != 0 { // Sockets, and the files of a node, count as one object.
 			o := objects[v.Object]
+			// conflict reports whether the order of two accesses matters, and isHandoff whether one waits for the
+			// other.
 			if conflict(o.access, v.Access) && !isHandoff(o.access, v.Access) {
 				o = object{access: v.Access, before: o.since}
 			}

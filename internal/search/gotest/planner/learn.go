@@ -4,8 +4,8 @@ import "github.com/windtunnel/windtunnel/sim/choice"
 
 // learn records the features and the mutations of r, which is the run with the index g.learned. A feature is something
 // that the run has seen, such as a race, and a mutation is a delay or a fault that a later run can add to its plan. An
-// arm is a way to plan a run, as in a multi-armed bandit. A plan is quiet if its seed draws no random delays or faults;
-// otherwise the run is blind.
+// arm is a way to plan a run, as in a multi-armed bandit. A plan is quiet if its seed draws no random delays or faults,
+// and otherwise blind. The cost of a plan is lower the simpler the plan is.
 func (g *Planner) learn(r *run) {
 	o, cost := r.observed, r.plan.cost()
 	if g.options.Bursts { // a burst is a run with many aimed delays
@@ -45,7 +45,8 @@ func (g *Planner) learn(r *run) {
 	}
 }
 
-// addCandidates offers the mutations of a run to the arms that add one change at a time.
+// addCandidates offers the mutations of a run to the arms that add one change (a delay or a fault) at a time. A
+// candidate is a mutation that waits in the pool of an arm until a run tries it.
 func (g *Planner) addCandidates(r *run) {
 	o, cost := r.observed, r.plan.cost()
 	context, repeated := g.contextOf(r.plan, o.mutations), g.orders[o.order]
@@ -123,8 +124,8 @@ func (g *Planner) consider(m mutation, r *run, context uint64) {
 	if g.options.OnlyBlind || !simplest && !m.followsChange {
 		return
 	}
-	// A site is a call site. All accesses to files are recorded, so an access to a file (onPath) without a race needs
-	// no delay.
+	// A site is a call site. All accesses to files are recorded, so their races are known. An access to a file (onPath)
+	// that has no race therefore needs no delay.
 	if m.arm == siteArm && m.onPath {
 		return
 	}

@@ -15,7 +15,8 @@ import (
 // library can be overtaken by another goroutine. In a visit, Site is a hash of the module's lines on the stack, and
 // Inner a hash of the library's line that synchronises; 0 means that there is no such line.
 func libraryRaces(p Plan, r overlay.Result) []mutation {
-	shared, weights := sharedObjects(r.Visits), map[Feature]float64{} // by site
+	// The keys of weights identify call sites in the library, and its values say how much their races are preferred.
+	shared, weights := sharedObjects(r.Visits), map[Feature]float64{}
 	for _, v := range r.Visits {
 		if v.InStandardLibrary() && shared[v.Object] {
 			weights[featureOf(siteFeature, uint64(librarySite(v)))] = libraryWeight(v.Access)
@@ -40,7 +41,8 @@ func libraryRaces(p Plan, r overlay.Result) []mutation {
 	})
 	var races []mutation
 	for _, m := range found {
-		if m.arm == pairArm && weights[m.sitePair[0]] > 0 { // pairArm: the mutation adds a delay at a call site.
+		// PairArm: the mutation adds a delay at the site sitePair[0].
+		if m.arm == pairArm && weights[m.sitePair[0]] > 0 {
 			m.inDependency, m.inLibrary, m.weight = true, true, weights[m.sitePair[0]]
 			races, weights[m.sitePair[0]] = append(races, m), 0
 		}

@@ -25,6 +25,7 @@ func delayedIn(visits ...shm.Visit) map[uint32]bool {
 
 func TestTheStandardLibraryIsDelayedOnlyAtSharedObjects(t *testing.T) {
 	call := func(goroutine, point uint32) shm.Visit {
+		// touch returns a visit. Its last argument is the ID of the object.
 		v := touch(goroutine, point, shm.Writes, 7)
 		v.Inner = 1 // the access is made outside of the module's own code
 		return v

@@ -31,7 +31,7 @@ type Observation struct {
 	mutations []mutation
 	races     []mutation                  // the races that a burst, a run with many aimed delays, can reverse
 	starts    []nodes.Trigger             // the first start of each node
-	places    nodes.Trigger               // the places at which the run's goroutines can be held
+	places    nodes.Trigger               // a pseudo-trigger that lists the lines at which goroutines can be held
 	order     uint64                      // a hash of the order in which goroutines ran; 0: not known
 	workload  bool                        // a ready-made workload has asked for its faults
 	held      bool                        // a goroutine was delayed until a timer fired
@@ -56,7 +56,7 @@ type mutation struct {
 	kind          int // the kind of the fault, as an index in trigger.Kinds
 
 	inDependency bool // its sites are lines of dependencies
-	inLibrary    bool // it delays a goroutine of the standard library; see libraryRaces
+	inLibrary    bool // it delays a goroutine of the standard library
 	onPath       bool // its first access is to a file
 	handoff      bool // one of its accesses waits for the other, such as a receive for a close
 }
@@ -76,9 +76,10 @@ func (p place) sameDelay(other place) bool {
 // Observe finds the features of a run, and its mutations. A run that has failed has no mutations, because most mutated
 // runs would only fail again.
 //
-// Two special triggers are no mutations: one has the Places at which goroutines can be held, and one, for the first
-// start of a node, has the number of its disk Operations. For the others, Times counts their events, and Before the
-// events that preceded the latest of the plan's Aims, its faults at chosen triggers.
+// Two kinds of triggers only carry data, and give no mutations. A trigger with Places lists the lines at which
+// goroutines can be held. A trigger with Operations stands for the first start of a node, and counts its disk
+// operations. For any other trigger, Times counts its events, and Before counts the events that preceded the plan's
+// latest aimed fault (the last of Plan.Aims).
 func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	var o Observation
 	// A Final plan is a plan from whose run the planner learns nothing. How far a run gets before its time limit
@@ -95,8 +96,8 @@ func Observe(p Plan, r overlay.Result, triggers []nodes.Trigger) Observation {
 	if p.needsEvents {
 		o.stacks = stacksOf(r)
 	}
-	// The cost of a plan rates how hard its failure would be to shrink. Other runs skip this second analysis, which is
-	// costly.
+	// The cost of a plan rates how hard its failure would be to shrink. Looking for races in dependencies is slow, so
+	// do it only for the simplest plans, and for plans that already have a delay in a dependency.
 	if p.InDependency || p.cost() == 0 {
 		for _, m := range findRaces(p, r, dependencySite) {
 			m.inDependency = true

@@ -148,9 +148,9 @@ func (ps *places) meanHolds(p *heldPlace, scale float64) float64 {
 	return min(weight/ps.reach(p), p.limit)
 }
 
-// limitHolds sets the most holds that a run plans at each place. The places of one operation together get about one
-// hold per execution of the operation. A node gets no holds for a while after a hold, so with higher limits the first
-// places would take all holds.
+// limitHolds sets the maximum number of holds that a run plans at each place. The places of one operation together get
+// about one hold per execution of the operation. A node gets no holds for a while after a hold, so with higher limits
+// the first places would take all holds.
 func (ps *places) limitHolds() {
 	steps := map[operation]int{}
 	for _, p := range ps.all {

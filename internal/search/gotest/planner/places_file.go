@@ -13,9 +13,9 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
 )
 
-// Places is the part of a corpus that counts, for each test by name, the holds at each place in the source. A hold is a
-// goroutine that stands still while a fault begins. Places has a file of its own, so that versions of windtunnel
-// without holds can share the corpus folder.
+// Places is the part of a corpus that counts holds. A hold is a goroutine that stands still while a fault begins. The
+// keys are names of tests, and each Held counts a test's holds by their place in the source and by the kind of fault.
+// Places has a file of its own, so that versions of windtunnel without holds can share the corpus folder.
 type Places map[string]Held
 
 const (

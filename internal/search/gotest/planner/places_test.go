@@ -22,7 +22,8 @@ func searchPlaces(g *Planner, runs int) (plans []Plan) {
 	for seed := range uint64(runs) {
 		g.Ready()
 		index, plan := g.Next(seed)
-		// This special trigger reports how often the run has passed each place, and where it has had holds.
+		// A Trigger normally describes an event at which a fault can be aimed. This one instead reports how often the
+		// run has passed each place, and where it has had holds. Left is the remaining time with faults.
 		t := nodes.Trigger{
 			Kinds: []string{"restart"}, Left: 20 * time.Second, OfWorkload: true,
 			Places: map[nodes.Place]nodes.PlaceUse{},

@@ -23,9 +23,8 @@ type Plan struct {
 	// InDependency says that one of the delays was aimed at a line of a dependency. It does not change the run.
 	InDependency bool `json:"in_dependency,omitempty"`
 
-	// A plan with Holds, Targets or Conditions is never mutated into new plans, so the corpus does not store these
-	// fields.
-	Holds   []nodes.Hold `json:"-"`
+	// A plan that has one of the next three fields is never mutated into new plans, so the corpus does not store them.
+	Holds   []nodes.Hold `json:"-"` // goroutines of a cluster that are stopped at chosen lines
 	Targets []shm.Target `json:"-"` // lines of source at which the run injects random delays
 	// Conditions has the choices of another run. This run repeats that run's time of day and short reads.
 	Conditions map[string]int `json:"-"`

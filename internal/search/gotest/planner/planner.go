@@ -20,16 +20,17 @@ const (
 	deadlineArm              // adds a delay until a timer fires, or continues a run that has one
 	dependencyArm            // adds a delay within a dependency, or continues a run that has one
 	libraryArm               // delays a goroutine of the standard library at an object that the module shares
-	burstArm                 // adds many delays at once, in a test with many races
+	burstArm                 // adds many delays at once (a burst), in a test with many races
 	busyArm                  // preempts goroutines at random, as a busy machine does
 	startArm                 // interrupts the first start of a node
 	holdArm                  // holds goroutines at many places in the source, and begins faults meanwhile
 	arms                     // the number of arms
-	siteArm                  // not an arm of its own: its mutations are for pairArm and longArm
+	siteArm                  // not an arm: it labels delays at a single site, which pairArm and longArm try
 	corpusArm                // An entry of the corpus runs again.
 )
 
-// mayBeExtended reports whether later runs may continue the runs of an arm. Some arms make too many changes for that.
+// mayBeExtended reports whether later runs may mutate the runs of an arm, which means to repeat one with a further
+// delay or fault. Some arms make too many changes for that.
 func (a arm) mayBeExtended() bool { return a != burstArm && a != holdArm }
 
 // Options say how a test is searched.
@@ -144,7 +145,7 @@ func (g *Planner) Next(seed uint64) (index int, p Plan) {
 	r := g.plan(index, seed)
 	g.planned++
 	g.open[index] = r
-	// The planner learns nothing from the run of a Final plan.
+	// A Final plan is a plan from whose run the planner learns nothing.
 	if !r.plan.IsSeedOnly() && !r.plan.Final() && r.arm.mayBeExtended() {
 		remember(g.made, r.plan.runID())
 	}

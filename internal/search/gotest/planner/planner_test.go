@@ -67,7 +67,7 @@ func TestSearchFindsABugThatNeedsThreeChanges(t *testing.T) {
 	// A blind run draws all its delays from its seed, without guidance from earlier runs.
 	require.True(t, slices.ContainsFunc(plans[openingRuns:], Plan.IsSeedOnly), "some runs stay blind")
 	require.False(t, slices.ContainsFunc(plans, Plan.hasLongDelay))
-	require.Equal(t, 60-g.Novelty().Last, g.Quiet()) // Quiet counts the runs since the last new feature.
+	require.Equal(t, 60-g.Novelty().Last, g.Quiet()) // Quiet counts the runs since one last saw something new.
 
 	_, again := search(New(Options{Corpus: g.Corpus()}), 60, 1)
 	require.Less(t, again, failed, "a corpus saves the first steps")
@@ -95,6 +95,8 @@ func TestLongDelaysOfACorpusNeedTheOption(t *testing.T) {
 	}
 }
 
+// A Feature is the hash of something that a run has seen, such as a call site or a race. Each Entry of a corpus has the
+// plan of a run, and its features.
 func TestMergeKeepsEachFeatureOnceInAnyOrder(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for _, features := range []int{30, 3000} {

@@ -26,6 +26,8 @@ type candidate struct {
 	action, inContext uint64
 }
 
+// newCandidate returns a candidate for a mutation. m.feature is the call site, the pair of call sites or the event at
+// which the mutation is aimed.
 func newCandidate(m mutation, parent Plan, context uint64) *candidate {
 	c := &candidate{mutation: m, parent: parent, action: choice.Mix(uint64(m.feature), uint64(m.kind))}
 	c.inContext = choice.Mix(c.action, context)
@@ -99,7 +101,8 @@ func (p *pool) pick(random *rand.Rand) *candidate {
 }
 
 // try returns the next plan of a candidate. The first plan has the shortest delay that can work. Later plans have any
-// delay up to longest.
+// delay up to longest. An overlay.Kind is the length of a delay: Yield is the shortest, and the kinds above MaxStall
+// last longer than 5 ms.
 func (p *pool) try(c *candidate, random *rand.Rand, shortest, longest overlay.Kind) Plan {
 	if p.tries == nil {
 		p.tries, p.forms = map[uint64]int{}, map[triedForm]int{}

@@ -11,6 +11,8 @@ import (
 
 func TestEachStartupOperationGetsAFaultBeforeAnyGetsTwo(t *testing.T) {
 	kinds := []string{"crash", nodes.PowerCut}
+	// startPlans returns the runs that interrupt the first start of a node. Each trigger here is such a start, with
+	// five operations after which a fault can be injected.
 	plans := startPlans(1, []nodes.Trigger{
 		{Name: "a", Kinds: kinds, Operations: 5}, {Name: "b", Kinds: kinds, Operations: 5},
 	})

@@ -62,7 +62,8 @@ const (
 	blindWeight = 0.3
 	// depthWeight applies to a mutation of a mutation, because most bugs need few delays.
 	depthWeight = 0.7
-	// minProximity is the proximity of a mutation that shows no connection with the previous change.
+	// minProximity is the lowest factor for closeness to the previous change (see proximity). It applies to a mutation
+	// that shows no connection with that change.
 	minProximity = 0.2
 	// repeatedWeight applies to a mutation of a run whose goroutines had the order of an earlier run.
 	repeatedWeight = 0.25
@@ -73,7 +74,8 @@ const (
 	releaseWeight = 0.5
 	// libraryCallWeight applies to a call of a library, whose locks mostly guard its own state.
 	libraryCallWeight = 0.7
-	// distantWeight applies to two accesses that are more than nearStall apart, and so race less often in production.
+	// distantWeight applies to two accesses that are more than 0.6 ms (nearStall) apart, and so race less often in
+	// production.
 	distantWeight = 1.0 / 3
 	// unawaitedWeight applies to a long delay at a site that wakes no goroutine, because a timeout is unlikely to
 	// depend on that site.

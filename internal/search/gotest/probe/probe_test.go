@@ -19,7 +19,7 @@ func TestAProbeGoesBeforeTheConditionThatGuardsItsLine(t *testing.T) {
 		"a case":          "@switch {\ncase x:\na()\ndefault:\nhere()\n}",
 		"a select":        "for {\n@select {\ncase <-here:\n}\n}",
 		"a loop":          "@for range errors {\nhere()\n}",
-		"a list of wrong": "@if len(lost) > 0 {\nfor range lost {\nhere()\n}\n}",
+		"a loop in an if": "@if len(lost) > 0 {\nfor range lost {\nhere()\n}\n}",
 		"a subtest":       "t.Run(name, func() {\na()\n@here()\n})",
 		"a goroutine":     "@go func() { here() }()",
 		"an argument":     "@equal(t,\nhere,\n)",

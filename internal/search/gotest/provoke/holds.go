@@ -33,8 +33,8 @@ func holdAimsOf(p gotest.Package, faults []overlay.Fault) (aims []settings.Aim, 
 	return aims, len(aims) > 0 && len(aims) <= shm.MaxTargets
 }
 
-// movedHolds returns the holds in a failure's choices that the aim a stands for, with their lines updated. spans has
-// the ranges of lines at which the frames of the aim's stack are in the current code.
+// movedHolds returns the holds in a failure's choices that the aim a stands for, with their lines updated. For each
+// frame of the aim's stack, spans has the range of lines where that frame is in the current code.
 func movedHolds(a settings.Aim, spans []span, choices explore.Choices) (moved []nodes.Hold) {
 	for _, h := range nodes.HoldsOf(choices) {
 		if h.Place[0].Has(a.Stack[0].File, a.Stack[0].Number) {

@@ -40,7 +40,8 @@ func AimsOf(p gotest.Package, r overlay.Result) (aims []settings.Aim, ok bool) {
 		}); at >= 0 {
 			d.Stack = points[at].Stack // The delay's own stack may be truncated.
 		}
-		// Rank says that Kind is no kind of delay, but the scheduling rank of a goroutine that starts at this stack.
+		// If Rank is set, the aim is not a delay: Kind is then the scheduling priority of a goroutine that starts at
+		// this stack.
 		a := settings.Aim{Kind: uint8(d.Kind), Rank: d.Point == 0, Stack: anchorsOf(p, d.Stack)}
 		for scope := range settings.Scopes {
 			spans, ok := spansOf(p, a, scope)
@@ -143,7 +144,7 @@ type target struct {
 }
 
 // NewPlanner looks up the aims of a failure in the present code of a package. choices are the failure's recorded
-// choices. It is not ok if the code of an aim is gone.
+// choices. It returns false if the code of an aim is gone.
 func NewPlanner(p gotest.Package, aims []settings.Aim, scope settings.Scope, choices explore.Choices) (Planner, bool) {
 	aimed := Planner{choices: choices}
 	for _, a := range aims {

@@ -144,8 +144,9 @@ func (b Baseline) After(earlier Baseline) Baseline {
 }
 
 // ReplayBody returns the explore.Body that runs the test for a replay, and for the similar schedules that a replay
-// tries. The body adds each failing run to aside, which the caller needs if the replay passes. aside also has the trial
-// run of ForReplay if that run has failed, and the recorded run if it skips the test.
+// tries. The body adds each failing run to aside, which the caller needs if the replay passes. aside also counts the
+// run without delays that ForReplay has made beforehand, if that run has failed, and the run with the recorded choices,
+// if the test skips itself in it.
 func (t Test) ReplayBody(ctx context.Context, recorded explore.Choices) (_ explore.Body, aside *account.Account) {
 	aside = new(t.trialAccount)
 	isRecorded := true

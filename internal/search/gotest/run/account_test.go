@@ -16,7 +16,7 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
-// drawnHarness is a fake Harness that draws at random how each process ends.
+// drawnHarness is a fake Harness, which is what starts the process of a run. It draws at random how each process ends.
 type drawnHarness struct {
 	GoTest
 	t      *rapid.T
@@ -70,6 +70,7 @@ func TestAPatternThatMatchesOnlyTheParentOfASubtestHasNoRun(t *testing.T) {
 	r.Ran, r.Records.Entries = true, []records.Entry{{Kind: records.Subtest}}
 	for output, want := range map[string]Obstacle{"": NoObstacle, "testing: warning: no tests to run\n": CannotStart} {
 		r.Output = []byte(output)
+		// judgeFirst examines a test's first run. An Obstacle is the reason why a test cannot be searched.
 		require.Equal(t, want, Test{Name: "TestA/b/c"}.judgeFirst(r, nil).Obstacle)
 	}
 }

@@ -127,7 +127,8 @@ func (t Test) Examine(ctx context.Context, limit time.Duration) Baseline {
 // Reexamine examines a test again, to see whether the problem of its earlier baseline has disappeared. If the test has
 // already failed under all otherSchedules, they are not tried again.
 func (t Test) Reexamine(ctx context.Context, earlier Baseline, limit time.Duration) Baseline {
-	// MayBeTimeout and Postpones are optional filters for failures that need a control run or a later report.
+	// MayBeTimeout, if set, selects the failures that get a control run without long delays. Postpones, if set, selects
+	// the failures that the caller reports later.
 	t.noOtherSchedules = earlier.Obstacle == AlwaysFails && t.MayBeTimeout == nil && t.Postpones == nil
 	return t.Examine(ctx, limit)
 }
@@ -150,6 +151,7 @@ func (t Test) examine(ctx context.Context) Baseline {
 	if b.Obstacle == Writes {
 		return t.withOtherSchedules(ctx, b, first)
 	}
+	// JudgedAtEnd says that a broken invariant does not end the run early.
 	if b.Found != nil && t.Traits.JudgedAtEnd && first.Failure.Invariant {
 		// The failing run has its full length, so it gives the limits for a search for further findings.
 		return b.measured(first)

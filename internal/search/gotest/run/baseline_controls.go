@@ -78,6 +78,8 @@ func (t Test) RunUnchanged(ctx context.Context) account.Outcome {
 
 // mayNeedRealSockets reports whether the sockets in memory may be the cause of a problem of a baseline. Real sockets
 // would not help a test that starts no child processes and has tried to reach an outside server.
+//
+// Notes has what the test has tried to reach or use outside the simulation, and Remedy names the servers that it lacks.
 func (b Baseline) mayNeedRealSockets() bool {
 	switch outside, _ := SplitNotes(b.Notes); {
 	case !b.sockets || b.Obstacle == CannotStart:
@@ -107,7 +109,7 @@ func (b Baseline) improves(inMemory Baseline) bool {
 func (t Test) withPresentDate(ctx context.Context, before *explore.Failure) (Test, account.Outcome) {
 	dated := t
 	dated.clockStart = time.Now().UTC().Truncate(time.Second).Add(time.Second)
-	if t.With == nil {
+	if t.With == nil { // With has the test's installed servers
 		if r, err := dated.Run(ctx, Options{}); err == nil && !t.Same(r.Failure, before) {
 			return dated, account.Gone
 		}

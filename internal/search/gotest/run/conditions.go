@@ -82,6 +82,7 @@ func distance(variant int, limit time.Duration) time.Duration {
 // installed servers begins at the usual time, for which their data was prepared: a key that was set to expire in an
 // hour must still be there.
 func (t Test) chooseConditions(chooser choice.Chooser) (shift time.Duration, splits [shm.SplitGroups]uint8) {
+	// Replays of failures from the first two versions of the simulation (its models) have no conditions.
 	if t.model.isFirstOrSecond() || t.Traits.UsualConditions {
 		return 0, splits
 	}
@@ -143,6 +144,7 @@ func neededConditions(
 	if c.Collected && fails(without(collectionsStream)) {
 		c.Collected, choices = false, without(collectionsStream)
 	}
+	// PreemptedStart says that a goroutine was preempted during the start of the process.
 	if c.PreemptedStart && fails(without(preemptionStream)) {
 		c.PreemptedStart, choices = false, without(preemptionStream)
 	}

@@ -52,6 +52,8 @@ func (t trial) runWithControls() trial {
 				results[control] = account.StillFails
 			}
 		default:
+			// LostSlot means that the delayed goroutine has taken a slot of a semaphore or a pool, and has never
+			// returned it. The failure is then reported as a leak.
 			if results[account.EarlyTimeout] == account.Gone && classOf(t.Result) == deadline.LostSlot {
 				t.Failure = verdict.AsLostSlot(t.Failure)
 			}
@@ -101,6 +103,8 @@ func (t trial) judgeForSearch() trial {
 	if !t.options.isSearched {
 		return t
 	}
+	// setAsideOldTimeout sets the run aside if its failure only comes from a delay that outlasts a timeout which the
+	// test already had before a fix.
 	if aside, ok := t.setAsideOldTimeout(); ok {
 		return aside
 	}

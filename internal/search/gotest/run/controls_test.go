@@ -94,6 +94,8 @@ func TestBlockingInARunServerIsCheckedInANewProcess(t *testing.T) {
 	}
 }
 
+// A run server is stopped after it has crashed (inStart) or recorded a failure, and the run passes in a new process.
+// DoubtfulKey is the key of the failure that stays in doubt, if it has one.
 func TestFailureInAStoppedRunServerStaysInDoubt(t *testing.T) {
 	for _, inStart := range []bool{true, false} {
 		h := funcHarness{start: func(p overlay.Run, _ Options) (r Result, _ error) {

@@ -50,7 +50,7 @@ func withoutDelays(p overlay.Run, from overlay.Kind) overlay.Run {
 func classOf(r Result) deadline.Class {
 	switch s := verdict.SymptomOf(r.Failure); {
 	case verdict.IsWrongResult(r.Failure) && !r.Failure.Invariant && deadline.LosesSlot(r.Result):
-		return deadline.LostSlot
+		return deadline.LostSlot // the goroutine has leaked a slot of a semaphore or a pool
 	case verdict.IsWrongResult(r.Failure), r.CheckFailed, len(r.Skipped) > 0 && s == verdict.Leak:
 		return deadline.WrongResult // A test that gives up, by Fatal or by Skip, may leave its goroutines running.
 	case r.Failure.Blocked, s == verdict.Deadlock, s == verdict.OutOfSteps:

@@ -27,7 +27,7 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 		inView, test := p, t
 		inView.View, inView.Writes, inView.Timeout = view.View, view.Writes, view.Limit(p.Timeout)
 		inView.Env = slices.Concat(p.Env, view.Env)
-		if view.IsInPlace() {
+		if view.IsInPlace() { // The test may change the user's own files.
 			test.Horizon = 0 // no limit of virtual time: the test must reach its cleanup
 		}
 		r, err = t.harness().Start(ctx, test, inView, o)
@@ -35,7 +35,7 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 			r.useUserPaths(view)
 		}
 		if err == nil && !r.Passed {
-			r.refusedLink = view.Writes.Record().Declined
+			r.refusedLink = view.Writes.Record().Declined // the protected file to which a hard link has failed
 		}
 		return sourcetree.Ending{
 			HasCleanedUp: r.hasCleanedUp() || err != nil && !r.Ran && r.Nodes == 0,
@@ -46,7 +46,8 @@ func (t Test) startInView(ctx context.Context, p overlay.Run, o Options) (r Resu
 	})
 	switch {
 	case sourcetree.Refused(treeErr):
-		// A failure before the write would have ended the run, so these records came after it.
+		// A failure before the write would have ended the run, so these records came after it. They are dropped unless
+		// OutlastsRefusal asks to keep them.
 		if r.Nodes > 0 && !p.OutlastsRefusal {
 			r.Records.Node, r.Assertions = nil, nil
 		}

@@ -14,7 +14,7 @@ import (
 // on the machine that recorded them.
 type model struct {
 	version int               // the version of a stored failure (see overlay.Run.FirstModel); 0 for lastModel
-	lacks   settings.Features // the usual features that this version does not have
+	lacks   settings.Features // the features of the simulation that are on by default now, but not in this version
 }
 
 // lastModel is the last numbered version of the machine. Later changes are flags in settings.Features.
@@ -42,7 +42,8 @@ func (m model) isFirstOrSecond() bool { return m == firstModel || m == secondMod
 // proves nothing.
 const guestModel = 2
 
-// settings returns the settings that a failure file needs to repeat a run of the test with the given guests.
+// settings returns the name-value pairs that a failure file stores so that a run of the test with the given guests can
+// be repeated.
 func (t Test) settings(guests []overlay.Guest) (all []explore.Setting) {
 	c := settings.Config{With: t.With.failureFileEntry(t.Package)}
 	if t.Traits.Recorded != nil { // returns what a file of windtunnel races needs to run its test again

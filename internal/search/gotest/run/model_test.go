@@ -20,6 +20,7 @@ func TestFailureFilesKeepTheVersionOfTheSimulatedMachine(t *testing.T) {
 		outcome := test.outcome(Result{Verdict: verdict.Verdict{Failure: &explore.Failure{}}}, false)
 		file := explore.NewFile("a", "random", 1, outcome, nil)
 		require.Equal(t, m, modelOf(file))
+		// The first two versions guessed the key of a failure from the output of the test.
 		require.Equal(t, m == firstModel || m == secondModel, HasGuessedKey(file))
 	}
 }

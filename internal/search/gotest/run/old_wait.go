@@ -9,8 +9,8 @@ import (
 )
 
 // setAsideOldTimeout handles a failure that may only come from a delay that outlasts an old wait: a timeout that the
-// test already had before a fix. It sets the run aside if Test.OutlastsOldWait selects it, and if a control run passes
-// in which the delays let no timer fire. ok is false if the failure still counts.
+// test already had before a fix. It sets the run aside if Test.OutlastsOldWait finds such a delay in it, and if the
+// test passes in a control run whose delays let no timer fire. ok is false if the failure still counts.
 func (t trial) setAsideOldTimeout() (_ trial, ok bool) {
 	// A delay at point 0 is at the start of a goroutine. A Yield lasts only until no other goroutine can run.
 	letsTimersFire := func(d overlay.Taken) bool { return d.Point != 0 && d.Kind > overlay.Yield }

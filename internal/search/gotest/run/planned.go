@@ -23,8 +23,8 @@ const twinEvery = 64
 
 // Make executes the run and sets its Outcome. diverged is set if the run was executed twice, with different traces.
 //
-// The result comes from the first execution. Its field Replaced counts the other executions that were set aside: those
-// that have failed although the first has not, or that may have failed (Doubts).
+// The result comes from the first execution. Its field Replaced also counts the later executions that have failed, or
+// may have failed, although the first has not. These executions are set aside.
 func (p *Planned) Make(ctx context.Context) (r Result, diverged *explore.Divergence) {
 	body := p.Test.body(ctx, p, func(made Result) {
 		if r.Took == 0 {

@@ -56,7 +56,7 @@ func (t Test) ForReplay(ctx context.Context, file explore.File) (Test, explore.F
 func (t Test) asRecorded(file explore.File) Test {
 	symptom := verdict.SymptomOf(verdict.CauseOf(file))
 	config := settings.Read(file.Config)
-	// BusyFeatures are the features that only the search for a flaky test turns on.
+	// BusyFeatures add further places for delays. Only the search for a flaky test turns them on.
 	t.Features = config.Features & settings.BusyFeatures
 	// With EndsAll, a goroutine that the test leaves behind is a failure. A model is a version of the simulated
 	// machine.
@@ -84,7 +84,8 @@ func (t Test) ReplayCluster(
 ) (_ Test, answer explore.Answer, a narrative.Narrative, ok bool) {
 	t = t.asRecorded(file)
 	isEndless := verdict.SymptomOf(verdict.CauseOf(file)) == verdict.OutOfSteps
-	if file.Failure.Who == "" || t.With != nil || t.Races != "" || isEndless { // Only clusters set Who.
+	// Who, the node or task that has failed, is set only for clusters. t.With has the test's servers on localhost.
+	if file.Failure.Who == "" || t.With != nil || t.Races != "" || isEndless {
 		return t, answer, a, false
 	}
 	t.Cluster, t.servers = true, len(settings.Read(file.Config).Servers) > 0

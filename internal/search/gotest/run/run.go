@@ -195,7 +195,7 @@ func (t Test) process(o Options) overlay.Run {
 	p.FilesOfC, p.BlockingGC = t.model.lacks&settings.FilesOfC == 0, t.model.lacks&settings.BlockingGC == 0
 	p.FilePoints, p.BlockingSleeps = t.model.lacks&settings.FilePoints == 0, t.model.lacks&settings.BlockingSleeps == 0
 	p = t.withStart(p, o)
-	// Collects starts the first delays with a garbage collection.
+	// Collects makes the first delays of the run trigger a garbage collection.
 	p.ClockPoints, p.Collects = t.Features&settings.ClockPoints != 0, t.chooseCollections(o.Chooser)
 	if o.Play.Test != "" {
 		p.Test = gotest.PatternOf(regexp.QuoteMeta(o.Play.Test))

@@ -19,8 +19,9 @@ func (t Test) StartService(ctx context.Context, p overlay.Run, o Options, servic
 	return t.startNodes(ctx, p, o, local)
 }
 
-// ServiceServers returns the servers in the form that the driver of windtunnel races needs. It returns an error unless
-// there is a server, and at most one SQL database. The driver compares its data, and the keys of Redis.
+// ServiceServers returns the servers in the form that the driver of windtunnel races, the program that sends the
+// requests, needs. It returns an error unless there is a server, and at most one SQL database. The driver compares that
+// database's data, and the keys of Redis, between runs.
 func (w With) ServiceServers() (all []journey.Server, err error) {
 	servers, err := w.servers()
 	if unknown, ok := errors.AsType[unknownServerError](err); ok {

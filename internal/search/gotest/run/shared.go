@@ -15,9 +15,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// SharedResults caches the results that all runs of a test share, such as the outcomes of its serial orders: see
-// control.GetShared. They depend on no choice, so a run is the same whether it finds a result here or has to wait for
-// it. The zero value is ready, and safe for concurrent use.
+// SharedResults caches the results that all runs of a test share, such as the outcomes of its serial orders. A run asks
+// for such a result with the request control.GetShared. The results depend on no choice, so a run is the same whether
+// it finds a result here or has to wait for it. The zero value is ready, and safe for concurrent use.
 type SharedResults struct {
 	mu      sync.Mutex
 	results map[sharedKey]func() ([]byte, error)

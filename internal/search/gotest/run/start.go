@@ -78,7 +78,7 @@ func chooseSeed(chooser choice.Chooser) uint64 {
 	return uint64(choice.NewStream(choice.Seed, programStream).Ask(chooser, seedCount, nil))
 }
 
-// chooseCommonStart reports whether a run has the common start. It never has on an earlier version of the simulated
+// chooseCommonStart reports whether a run has the common start. That is never so on an earlier version of the simulated
 // machine (t.model), in a cluster, or with servers on localhost (t.With).
 func (t Test) chooseCommonStart(chooser choice.Chooser) bool {
 	if t.model.version != currentModel.version || t.Cluster || t.With != nil {

@@ -22,8 +22,8 @@ func TestLaterSeedsMostlyShareOnePackageInitialization(t *testing.T) {
 			own++
 			continue
 		}
-		// Runs that share a start have one environment. Sharing.Variable later replaces its first variable with the
-		// run's own work for package sim/ops.
+		// Runs that share a start begin with the same environment. Its first variable is later replaced by
+		// Sharing.Variable, which tells package sim/ops what to do in this run.
 		require.Len(t, p.Sharing.Variable, len(p.Env[0]))
 		require.Equal(t, test.work(p.Seed, Play{}).Variable(), strings.TrimSpace(p.Sharing.Variable))
 		environments[p.Env[0]] = true

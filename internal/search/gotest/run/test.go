@@ -30,17 +30,19 @@ type Test struct {
 	// OwnArgs has the user's arguments. They come last, because flag parsing stops at the first non-flag argument.
 	OwnArgs []string
 	Outside bool       // connections to other machines are allowed
-	With    *Localhost // With is nil if the test has no servers on localhost.
+	With    *Localhost // the simulated servers that the test finds on localhost (--with), or nil
 	Harness Harness    // GoTest by default
 	Traits  Traits
 	// LongDelays says that a wrong result counts even if it needs a delay until a timer fires.
 	LongDelays bool
-	// Features has the costly features of the simulation (settings.BusyFeatures) that the test's runs use.
+	// Features has the optional behaviors of the simulation that the test's runs use although they make runs slower
+	// (settings.BusyFeatures).
 	Features settings.Features
-	// These three fields apply to the runs of Scenario and Planned. MayBeTimeout selects the failures that get a
-	// control run without long delays. With MarksTimeouts, every failure gets that control run, but its result only
-	// sets Result.Aside. If Postpones selects a failure, its run neither passes nor fails, so the caller must report
-	// the failure itself.
+	// These three fields apply to the runs of the methods Scenario and Planned. MayBeTimeout selects the failures that
+	// get a control run without long delays, which shows whether a delay has merely caused a timeout. With
+	// MarksTimeouts, every failure gets that control run, but its result only sets Result.Aside, the reason why a run
+	// does not count. If Postpones selects a failure, its run neither passes nor fails, so the caller must report the
+	// failure itself.
 	MayBeTimeout, Postpones func(*explore.Failure) bool
 	MarksTimeouts           bool
 	// Accepts, if it is set, selects the failures whose runs are set aside as accepted.
@@ -58,7 +60,7 @@ type Test struct {
 	NodePrograms *nodes.Programs      // builds the programs that the test starts on nodes
 	Assertions   *assertions.Binaries // If it is nil, assertions are not judged.
 	Cover        *cover.Counters      // the blocks that runs reach; may be nil
-	Shared       *SharedResults       // If it is nil, each run computes the shared results again.
+	Shared       *SharedResults       // results that all runs reuse; if it is nil, each run computes them again
 
 	SourceTree   *sourcetree.Tree // If it is nil, all runs take place in the user's module.
 	RunServers   *runserver.Pool  // If it is nil, each run is a new process.
@@ -72,7 +74,7 @@ type Test struct {
 
 // Profile is what is known about a test from its baseline or from a failure file, and the limits that follow.
 type Profile struct {
-	Timeout time.Duration // see overlay.Run.IgnoresLoad
+	Timeout time.Duration // the limit on the real time of a run; see overlay.Run.IgnoresLoad
 	Points  uint64        // how often the test's goroutines synchronise in a run without delays
 	// MaxSteps is how often goroutines may be picked to run before the test counts as one that does not end; 0: no
 	// limit.
@@ -83,16 +85,17 @@ type Profile struct {
 	Cluster  bool // the test starts nodes by package sim/cluster
 	// Inexact says that runs with the same choices may differ, so a failure counts only if it recurs.
 	Inexact bool
-	// Races is what Traits.Recorded gave to the replayed failure file. It is empty in a search.
+	// Races is the JSON that Traits.Recorded has stored in the replayed failure file: the journey and the group of
+	// windtunnel races. It is empty in a search.
 	Races settings.Document
 	// NeedsLinux says why the portable search cannot replay that file. It is nil if it can.
 	NeedsLinux error
 
-	maxVirtual  time.Duration   // see verdict.Rules.Timeout
-	realSockets bool            // see overlay.Run.RealSockets
+	maxVirtual  time.Duration   // the virtual time after which the test fails; 0: no limit
+	realSockets bool            // the kernel serves the test's sockets, which are not simulated
 	storedRace  *verdict.Stored // the data race of the replayed file, or nil
 	servers     bool            // some of the test's nodes run installed servers
-	clockStart  time.Time       // see Baseline.Begins
+	clockStart  time.Time       // the time at which runs begin; zero for the usual date
 	model       model           // the version of the simulated machine
 	start       Start           // what the baseline shows about package initialization and TestMain
 	// hasWrongResult says that a control run has confirmed a wrong result. All copies of a test with Programs share

@@ -24,9 +24,9 @@ func TestARunFailsIfItExceedsGoTestsTimeoutButItsBaselineDoesNot(t *testing.T) {
 		"in time":       {time.Second, overlay.Result{Virtual: GoTestTimeout}, false},
 		"long baseline": {over, overlay.Result{Virtual: time.Hour}, false},
 		// In this case and the next, a long delay that windtunnel has injected may explain the time.
-		"own stall":    {time.Second, overlay.Result{Virtual: over, Delays: delay(overlay.MaxLongStall)}, false},
-		"own deadline": {time.Second, overlay.Result{Virtual: time.Hour, Delays: delay(overlay.Deadline)}, false},
-		"cluster":      {time.Second, overlay.Result{Virtual: time.Hour, Nodes: 2}, false},
+		"injected stall":  {time.Second, overlay.Result{Virtual: over, Delays: delay(overlay.MaxLongStall)}, false},
+		"injected expiry": {time.Second, overlay.Result{Virtual: time.Hour, Delays: delay(overlay.Deadline)}, false},
+		"cluster":         {time.Second, overlay.Result{Virtual: time.Hour, Nodes: 2}, false},
 	} {
 		next := overlay.Result{Virtual: c.baseline}
 		test := Test{Name: "TestX", Harness: funcHarness{start: func(overlay.Run, Options) (Result, error) {

@@ -35,8 +35,8 @@ func buildModule(t *testing.T, name string, flags ...string) gotest.Package {
 	return packages[0]
 }
 
-// withLines replaces each {name} in a text with the file and line, in the test module, that ends in the comment "//
-// name".
+// withLines replaces each {name} in a text with the file and line of the test module whose trailing comment is that
+// name.
 func withLines(t *testing.T, p gotest.Package, text string) string {
 	t.Helper()
 	return regexp.MustCompile(`\{\w+\}`).ReplaceAllStringFunc(text, func(mark string) string {

@@ -108,7 +108,8 @@ func checkVariable(variable string) error {
 	return nil
 }
 
-// maxServers is low enough to leave some ports of shm.Local for containers.
+// maxServers limits the servers of --with. Only a fixed number of localhost ports can lead to simulated nodes (see
+// shm.Local), and some must be left for containers.
 const maxServers = 8
 
 // servers returns a server for each port, without Docker. The first server of a kind is named after the kind, and later

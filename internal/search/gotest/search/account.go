@@ -107,7 +107,8 @@ func (e *Engine) countFailures(report *Report) {
 	}
 }
 
-// countFailed adds failing runs to an account. Their failure f counts: no control run has explained it away.
+// countFailed adds runs with the failure f to an account as failed. The caller has made sure that f is a real failure,
+// and no reason to set the runs aside.
 func countFailed(a *account.Account, test run.Test, f *explore.Failure, runs int) {
 	a.AddFailed(account.Facts{Accepted: test.Accepts != nil && test.Accepts(f)}, runs)
 }

@@ -145,7 +145,8 @@ func TestFailureIsBlamedOnOtherTestsOnlyIfItRecursBesideThem(t *testing.T) {
 	require.Equal(t, account.NotRepeated, outcome(false, "crash", "pass", "pass", "pass", "pass", "crash"))
 }
 
-// If a later run is refused something that the baseline was not, the account lists that as not reached.
+// If the simulation refuses an operation in a later run, and has not refused it in the baseline, the account lists that
+// operation under NotReached.
 func TestARefusalAfterTheBaselineIsNamed(t *testing.T) {
 	test := run.Test{Name: "TestX", Harness: fakeHarness{end: func() (r run.Result, _ error) {
 		r.Passed, r.Notes = true, []string{"refused a signal", "refused write /etc/shop"}

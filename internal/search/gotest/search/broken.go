@@ -19,6 +19,7 @@ import (
 func (r *roster) reportAlwaysFailing(failsPlainly func(run.Test, *explore.Failure) bool) (failed []*candidate) {
 	for _, c := range r.broken {
 		test, b := c.baseline.Configure(c.test), *c.baseline
+		// A test that writes files runs in private folders, which may be the cause of its failure.
 		isPrivate := test.Tree().DescribePrivate(test.Package, test.Name) != ""
 		mayBeIsolation := wantsOutside(b) || b.UsesEthernet || isPrivate
 		if !mayBeIsolation && b.Failure != nil && failsPlainly(test, b.Failure) {

@@ -2,8 +2,9 @@ package search
 
 import "time"
 
-// This file divides Config.For between planning the tests, searching them and reporting their failures. It applies to a
-// Suite that sets Build.Began, as the suite of windtunnel races does.
+// This file divides Config.For, the time limit of a search, between planning the tests, searching them and reporting
+// their failures. It applies to a Suite that sets Build.Began, the time at which its planning began, as the suite of
+// windtunnel races does.
 
 // planningCharge returns how much of Config.For counts as used up when the search begins. The suite's planning of its
 // tests cannot be cut short, because all shards need the same plan. So the planning counts for at most half of the

@@ -45,17 +45,17 @@ type Build struct {
 	// failure files.
 	Selected []gotest.Package
 	Programs *nodes.Programs // what tests start on nodes
-	// Began is set by a suite that runs its programs to plan its tests. Config.For then counts from this time, and
-	// includes the shrinking.
+	// Began is set by a suite that runs its programs to plan its tests. The time limit of the search, Config.For, then
+	// counts from this time, and includes the shrinking.
 	Began time.Time
 
 	env       *env
 	known     *knownFailures
 	untested  []string        // the packages of Selected that have no tests
 	cache     string          // the folder for data that invocations share
-	counters  *cover.Counters // nil without Cover or Watch
+	counters  *cover.Counters // the coverage counters; nil unless Instrument has added some
 	secrets   *redact.Secrets // see gotest.Package.Secrets
-	localhost *run.Localhost  // nil without Config.With
+	localhost *run.Localhost  // the simulated servers on localhost; nil if Config.With names none
 	binaries  *assertions.Binaries
 	shared    *run.SharedResults
 	pool      *runserver.Pool
@@ -263,7 +263,8 @@ func (b *Build) Test(p gotest.Package, name string) run.Test {
 	return test
 }
 
-// postpones is Config.Postpones for the failure of a test.
+// postpones reports whether the failure of a test may hide the failure that the search looks for, according to
+// Config.Postpones.
 func (e *env) postpones(test run.Test, cause *explore.Failure) bool {
 	return e.Postpones != nil && e.Postpones(findingOf(test, cause, nil))
 }
@@ -413,5 +414,6 @@ func ErrorIn(path string, err error) error {
 	return fmt.Errorf("%s: %w", path, err)
 }
 
-// ErrOutside is the error for Config.Outside with servers.
+// ErrOutside is the error for a search that both allows connections to other machines (Config.Outside) and has
+// simulated servers.
 var ErrOutside = errors.New("--outside cannot be combined with --with: tests could reach a real database")

@@ -25,13 +25,14 @@ import (
 type Campaign struct {
 	Base       uint64        // Base is the base seed.
 	Seeds      int           // Each test gets at most this many runs.
-	For        time.Duration // only for Explore
+	For        time.Duration // how long Explore searches
 	Parallel   int           // If it is 0, there is one run per core.
 	LongDelays bool          // goroutines may be delayed for longer than overlay.MaxStall
 	Busy       bool          // goroutines are also delayed as on a busy machine; see planner.Options
 	Exhaustive bool          // Even a test with only one schedule gets all its runs, which vary its random numbers.
 	UntilQuiet int           // a test's search ends after this many runs without anything new; 0: no limit
-	// How many of a test's first seeds run package initialization themselves, and not in a run server; MaxInt: all.
+	// OwnStarts is how many of a test's first seeds run package initialization themselves, instead of sharing the
+	// initialization of a run server. MaxInt means all seeds.
 	OwnStarts int
 	Knowledge *Knowledge // the corpus, and what is learned; may be nil
 	// Each is called with every run when it ends, by one goroutine at a time.
@@ -56,7 +57,7 @@ type Searched struct {
 	Took   time.Duration // A run without delays takes this long.
 	Alone  bool          // no other goroutine runs beside the test
 	Before Progress      // the progress of earlier invocations of the command
-	orders Orders        // how far the enumeration of the test's orders has come
+	orders Orders        // how many orders of the test's database statements have been tried
 	notes  []string      // what the test tried to reach outside of the simulation
 	part   bool          // the test is a subtest of a suite
 	failed bool          // the baseline or the replay of a file has failed
@@ -76,7 +77,7 @@ type Report struct {
 // Knowledge is what a search learns. Its methods may be called while the search runs.
 type Knowledge struct {
 	Stored planner.Corpus // The search starts from this corpus.
-	Held   planner.Places // where earlier searches have made goroutines stand still while a fault began
+	Held   planner.Places // the lines at which earlier searches have made a goroutine stand still while a fault began
 
 	mu     sync.Mutex                  // also guards the running campaign; see the type sharing
 	guides map[string]*planner.Planner // the planner of each test, by its scenario name
@@ -178,7 +179,7 @@ type sharing struct {
 	tests []contender   // what decides each test's share of the runs
 	seen  []testResults // the results, by the same index as tests
 
-	refunded   time.Duration // the total time by which the search was extended for runs that exceeded their slices
+	refunded   time.Duration // the total extension of the search for runs that exceeded their time slices
 	refundedAt time.Time     // the time of the latest refund
 	longest    time.Duration // the longest run, with its repetitions
 	longestOf  string        // the scenario of that run
@@ -188,20 +189,21 @@ type sharing struct {
 type testResults struct {
 	test     run.Test
 	planner  *planner.Planner
-	early    []uint64        // the seeds of Campaign.OwnStarts
-	orders   map[uint64]int  // the number of runs with each planner.OrderClass
+	early    []uint64        // the seeds that run package initialization themselves; see Campaign.OwnStarts
+	orders   map[uint64]int  // the number of runs with each order of operations, by its planner.OrderClass
 	report   explore.Report  // without Found
 	earlier  int             // see Report
 	account  account.Account // see Report
 	reach    reach           // what the runs report as checked or not checked
-	refused  []string        // what the isolation has refused so far, in the baseline or later
+	refused  []string        // the attempts to reach outside of the simulation that were refused so far
 	failures []*failure
 	closed   bool  // No more runs begin, for example because a run has blocked or diverged.
 	unjudged error // see Report
 }
 
-// failure counts the runs that have one verdict.Identity. For programs of ops.Check, a run belongs to it only if the
-// run's operations include the operations of the failure's simplest run.
+// failure counts the runs that have failed in the same way, which means with the same verdict.Identity. In a test of
+// ops.Check, which generates sequences of method calls (operations), a run counts only if its operations include the
+// operations of the failure's simplest run.
 type failure struct {
 	identity   verdict.Identity
 	operations verdict.Operations
@@ -251,7 +253,9 @@ func (s *sharing) add(tests []Searched) {
 		g := planner.New(planner.Options{
 			Cluster: t.Cluster, LongDelays: s.LongDelays, Corpus: known.Stored[t.ScenarioName()],
 			Held: known.Held[t.ScenarioName()], Busy: s.Busy, Points: t.Points, Planner: s.Planner,
-			// A run of ops.Check already tries many programs under many schedules, so it needs no guidance.
+			// OnlyBlind makes each run follow from its seed alone, instead of mutating an earlier run. A test of
+			// ops.Check (t.Programs) needs no more, because each run already tries many sequences of calls under many
+			// schedules.
 			OnlyBlind: t.Programs || test.Alone && !s.Busy && !s.LongDelays,
 			// Bursts allows runs with many aimed delays. t.With is nil unless the test has servers on localhost.
 			Bursts: !t.Cluster && t.With == nil, Module: t.Package.Module, Folder: t.Package.Folder,

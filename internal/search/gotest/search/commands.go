@@ -85,7 +85,8 @@ func (t Config) replayFlags() string {
 	return t.With.Flags()
 }
 
-// describePass says what the replay of a kept failure shows if it passes.
+// describePass says what the replay of a kept failure shows if it passes. r.Followed reports whether the recorded
+// choices still fit the run, and r.Platform says how the platform differs from where the failure was recorded.
 func (t Config) describePass(r findings.Replayed) string {
 	if r.Followed() {
 		return "it passes now"

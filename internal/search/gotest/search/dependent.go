@@ -17,7 +17,8 @@ import (
 func (r *roster) earlierTests(test run.Test, b run.Baseline) []string {
 	names := r.selected[test.Package.Path]
 	switch at := slices.Index(names, test.Name); {
-	// With is set if the test has servers on localhost.
+	// HasGroups says that this search can run several tests as a group. With is set if the test has servers on
+	// localhost.
 	case at < 0 || !r.env.traits.HasGroups || test.With != nil:
 		return nil
 	case b.Parallel:

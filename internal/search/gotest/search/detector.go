@@ -15,8 +15,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// detector makes simulated runs with the race detector for a search without --race. It builds a package only to replay
-// the file of a data race, or to reproduce a race of the plain run.
+// detector makes simulated runs with the race detector for a search without --race. It builds a package with the race
+// detector only to replay the failure file of a data race, or to reproduce a race that the plain run has found.
 type detector struct {
 	env         *env
 	build       *Build

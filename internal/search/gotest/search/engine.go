@@ -68,14 +68,15 @@ type Config struct {
 	Shrink      time.Duration // Each failure is shrunk for this long. With 0, it stays as found.
 	Overtime    bool          // Shrinking may exceed its time until it has had explain.MinShrinkRuns.
 	Similar     int           // If it is set, Replay tries only this many similar schedules.
-	Guidance
+	Guidance                  // how the search is steered, and what it measures
 
 	Exhaustive bool // even a test with only one schedule gets all its runs; see Campaign
 	// Wanted is set if a test is known to fail under go test. It selects the failures that end the search of their
 	// test. Other failures are reported, too. Wanted, Postpones and MayBeTimeout are called concurrently, and with
 	// failures that may not be shrunk yet.
 	Wanted func(explain.Finding) bool
-	// Postpones, if it is set, selects the failures that hide a wanted failure; see run.Test.Postpones.
+	// Postpones, if it is set, selects the failures that may hide a failure which Wanted selects. Their runs neither
+	// pass nor fail, so the caller must report them itself.
 	Postpones func(explain.Finding) bool
 	// MayBeTimeout, if it is set, selects the failures that get a control run without long delays.
 	MayBeTimeout func(explain.Finding) bool
@@ -87,7 +88,7 @@ type Config struct {
 
 	Shard    shards.Shard     // decides which tests are searched; Base is already specific to the shard
 	Folder   string           // If it is set, new failure files go to this absolute path.
-	Failures string           // see gotest.Package.Failures
+	Failures string           // the folder of a package's failure files, relative to the package
 	Recorder *shards.Recorder // records the search in Folder; nil without one
 
 	Verbose bool // The output has everything that is known of each failure, and of the search.
@@ -225,7 +226,7 @@ func (e *Engine) Search() (Result, error) {
 		err = e.printVerdict()
 	}
 	if e.env.traits.SuggestsFlags {
-		r.Other = r.Other.Plus(e.env.gaps())
+		r.Other = r.Other.Plus(e.env.gaps()) // a gap names something that no run has checked
 	}
 	r.Other = r.Other.Plus(e.replayer.notReplayed)
 	if e.env.Recorder != nil {
@@ -288,6 +289,7 @@ func (e *Engine) concludePlain(err error) error {
 		return nil
 	}
 	e.concluded = len(e.result.Findings) > 0
+	// Doubts describes the runs that may have been failures, although they do not count as such.
 	if doubts := e.result.Other.Doubts(); err == nil && doubts != "" {
 		return fmt.Errorf("the search has no verdict: %s", doubts)
 	}
@@ -372,7 +374,7 @@ func (e *Engine) conclude() error {
 	e.printCounts()
 	// untouched has the packages that have no folder testdata/failures yet.
 	untouched := slices.DeleteFunc(slices.Clone(e.build.Packages), hasFailuresInTestdata)
-	reports, ofGroups := e.addNeighborRuns(reports)
+	reports, ofGroups := e.addNeighborRuns(reports) // adds what failed only in groups of tests, and their account
 	e.result.Findings = e.reducer.reportAll(reports)
 	e.result.Unwritten = e.replayer.unwritten
 	e.result.Other = e.replayer.asideRuns.Plus(ofGroups)

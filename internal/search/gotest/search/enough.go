@@ -14,7 +14,8 @@ import (
 // adviseTime returns a line that suggests a large enough --for, if tests are under-explored for lack of time.
 func (s *scheduler) adviseTime(r Result) string {
 	lacksTime := func(t Searchable) bool {
-		// Hardly counts the under-explored tests.
+		// Hardly counts the under-explored tests. A test is inDoubt if it has no certain failure, but has runs that may
+		// be failures.
 		isFew := t.Runs < s.env.Seeds && !t.inDoubt() && Result{Tests: []Searchable{t}}.Coverage().Hardly > 0
 		isFew = isFew && (t.Account.Passed > 0 || t.Account.Failed == 0) // A test that always fails gets no more runs.
 		return t.Reason == noTime || strings.HasSuffix(t.Reason, tooSlowAdvice) || isFew
@@ -76,8 +77,8 @@ func enoughTime(needs []time.Duration, unknown, cores int, given time.Duration) 
 	}
 	sum += sum / time.Duration(max(len(needs), 1)) * time.Duration(unknown)
 	// About half of a search goes to subtests, to groups of tests that share a process, and to tests that have had
-	// enough runs. A slow test gets only an equal share, unless it needs less than a quarter of what is left; see
-	// searchToMinimum.
+	// enough runs, so the sum is doubled. A slow test gets only an equal share of the time, unless it needs less than a
+	// quarter of the remaining time; see searchToMinimum.
 	shares := time.Duration(min(2*(len(needs)+unknown), 6))
 	enough := max(max(2*sum, shares*longest)/time.Duration(cores), given*3/2)
 	unit := 10 * time.Second

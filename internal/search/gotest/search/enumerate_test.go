@@ -7,9 +7,9 @@ import (
 )
 
 // An order is one interleaving of database statements. A test counts as searched after few runs only if all its orders
-// were tried and judged. Coverage.Hardly counts the under-explored tests, and Uncounted the under-explored tests that
-// have had enough runs, but too few that count. Suspected means that a random run has not passed and cannot be
-// replayed, and NeverMet that the concurrent requests never overlapped.
+// were tried and judged. Coverage.Hardly counts the under-explored tests. Uncounted counts those among them that have
+// had enough runs, but too few runs that count as a search. Suspected means that a random run has not passed and cannot
+// be replayed, and NeverMet that the concurrent requests never overlapped.
 func TestOnlyACompleteEnumerationOfOrdersReplacesRandomRuns(t *testing.T) {
 	for orders, want := range map[Orders]struct {
 		runs     int

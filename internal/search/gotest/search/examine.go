@@ -171,8 +171,8 @@ func (s *scheduler) examineOne(c *candidate, limit time.Duration) {
 	if c.baseline != nil {
 		b = b.After(*c.baseline) // adds the runs of the earlier baseline, whose time limit was too short
 	}
-	// Found is a failure of the baseline, and Steps is 0 if no run has passed. A search postpones a failure that hides
-	// the failure that it is looking for.
+	// Found is a failure of the baseline, and Steps is 0 if no run has passed. If the search is looking for one
+	// particular failure, it postpones any other failure that would hide it.
 	if b.Found != nil && b.Steps > 0 && s.env.postpones(c.test, b.Found.Outcome.Failure) {
 		b, _ = b.Judge(account.Facts{Postponed: true}, nil)
 		b.Found = nil

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
-// withBinaryFor returns t with a binary that can reproduce a failure. For a data race in a generated test, that is the
-// binary with the race detector.
+// withBinaryFor returns t with a binary that can reproduce a failure. For a data race in a generated test (a test that
+// windtunnel has written for a type, with --types), that is the binary with the race detector.
 func (e *env) withBinaryFor(t run.Test, cause *explore.Failure) run.Test {
 	if g := e.traits.Generator; g != nil && verdict.SymptomOf(cause) == verdict.DataRace {
 		return g.WithRaceDetector(t)

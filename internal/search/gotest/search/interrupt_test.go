@@ -25,6 +25,7 @@ func TestInterruptKeepsFailures(t *testing.T) {
 	c := Campaign{Seeds: 10, For: time.Hour, Parallel: 1, NewFailure: func(string, explore.Found) { interrupt() }}
 	reports := c.Explore(ctx, []Searched{{Test: run.Test{Name: "TestA", Harness: failingHarness{}}}})
 	require.Len(t, reports[0].Found, 1)
+	// Diverged would be set if a repetition of the failing run had differed.
 	require.Nil(t, reports[0].Found[0].Diverged)
 	require.NotNil(t, reports[0].Found[0].File.Choices)
 }

@@ -43,6 +43,7 @@ func (k *knownFailure) covers(scenario string) bool {
 	members := gotest.GroupMembers(name)
 	isOwn := func(test string) bool {
 		return path+"."+test == k.scenario || slices.Contains(k.otherTests, test) ||
+			// Neighbors are the tests that must run in the same process for the failure to occur.
 			members != nil && (test == k.finding.Test || slices.Contains(k.finding.Neighbors, test))
 	}
 	return path == k.pkg.Path && (isOwn(name) || isOwn(rootTest(name)) || slices.ContainsFunc(members, isOwn))
@@ -54,6 +55,7 @@ func (all knownFailures) find(scenario string, f *explore.Failure) *knownFailure
 	for _, k := range all {
 		switch {
 		case !k.covers(scenario):
+		// OperationsOf returns the operations that a failure of ops.Check involves; other failures have none.
 		case k.finding.Accepted != "" && !verdict.OperationsOf(f).Include(verdict.OperationsOf(k.stored.Failure)):
 		// HasValues reports whether f has each value that never varied in the message of the stored failure.
 		case k.finding.Accepted != "" && !k.stored.HasValues(f):
@@ -169,7 +171,8 @@ func (p *replayer) correctVerdict(test run.Test, stored verdict.Stored, r *findi
 	}
 }
 
-// recordRenaming records that failure files of earlier releases have stored the failure now under previousKeys.
+// recordRenaming records that the failure in the parameter now is stored under previousKeys in the failure files of
+// earlier releases.
 func (p *replayer) recordRenaming(scenario string, now *explore.Failure, previousKeys []string) {
 	path, name, _ := TestOf(scenario)
 	p.env.Recorder.Renamed(shards.Renaming{Scenario: path + "." + rootTest(name), Key: now.Key, Previous: previousKeys})

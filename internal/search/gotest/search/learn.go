@@ -23,7 +23,8 @@ type Guidance struct {
 	UntilQuiet   int    // a test's search ends after this many runs without anything new; 0: no limit
 	Cover        bool   // measure code coverage
 	CoverProfile string // If it is set, the coverage is written to this file.
-	// Features says which settings.BusyFeatures, which make runs slower, the runs use.
+	// Features turns on optional features of the simulation that make runs slower, and add places at which goroutines
+	// can be delayed; see settings.BusyFeatures.
 	Features settings.Features
 	// Watch, if it is set, returns the lines of the first package that Engine.Reached reports on. It cannot be combined
 	// with Cover.

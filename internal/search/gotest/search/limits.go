@@ -34,7 +34,7 @@ func timeoutGaps(test run.Test, r run.Result) (a account.Account) {
 // test's baseline or an earlier run. A test gets at most maxRefused of them.
 func (s *testResults) refusalGaps(r run.Result) (a account.Account) {
 	const maxRefused = 20
-	outside, _ := run.SplitNotes(r.Notes)
+	outside, _ := run.SplitNotes(r.Notes) // what the test has tried to reach outside the simulation
 	for _, note := range outside {
 		if len(s.refused) < maxRefused && !slices.Contains(s.refused, note) {
 			s.refused = append(s.refused, note)
@@ -90,7 +90,8 @@ func hasCall(folder, suffix, function string) bool {
 	})
 }
 
-// acceptedGaps returns a gap for each test with an accepted failure, because a run reports only its first failure.
+// acceptedGaps returns a gap for each test with an accepted failure or a note (a failure of --types without a verdict).
+// A run reports only its first failure, so these may hide others.
 func (r Result) acceptedGaps() (a account.Account) {
 	for _, f := range r.Findings {
 		if isNote(f) {

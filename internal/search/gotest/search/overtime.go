@@ -6,7 +6,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
 )
 
-// This file lets a search continue after Config.For, until each test has had its turn or Config.MaxFor has passed.
+// This file lets a search continue in overtime: after its normal duration, Config.For, until each test has had its turn
+// or the upper limit Config.MaxFor has passed.
 
 // admitInOvertime runs the baselines that did not fit into Config.For, and adds their tests to the campaign. Each run
 // gets half of the time that is left, so that a test which never ends leaves time for the other tests.
@@ -26,6 +27,7 @@ func (s *scheduler) admitInOvertime(tests []*candidate) {
 func (s *scheduler) searchInOvertime() {
 	s.inOvertime(func() {
 		s.shared.othersWait = false // no further tests will be added, so no time is reserved for them
+		// focus selects the under-explored tests that can get enough runs to count as searched within that time.
 		s.search(s.timeLeft(), focus{maxTimeNeeded: enoughRuns * s.env.MaxFor})
 	})
 }

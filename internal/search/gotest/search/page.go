@@ -16,7 +16,7 @@ func (e *env) writePage(f *explain.Finding) {
 	if f.File == "" || f.Page != "" {
 		return
 	}
-	path := findings.Beside(f.File, ".html")
+	path := findings.Beside(f.File, ".html") // the failure file's path with another extension
 	page := triage.FailurePage{
 		Test: f.Package + "." + f.Name(), Kind: f.Kind.String(), Race: raceOf(*f), Report: f.Text(), Replay: f.Replay,
 	}

@@ -38,7 +38,7 @@ func (l *learning) loadHoldPlaces() (err error) {
 }
 
 // describePlaces returns a line about the holds of a search, or nothing if it has seen no place. c.Met counts the
-// places at which a hold has met a fault.
+// places at which a goroutine was held during a fault.
 func describePlaces(c planner.PlaceCounts) string {
 	if c.Seen == 0 {
 		return ""

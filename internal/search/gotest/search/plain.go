@@ -147,9 +147,9 @@ func (s *plainStep) close() {
 	}
 }
 
-// hasFailed reports whether a test has failed in an early plain run. If cause is not nil, the test must have had that
-// failure, or a crash, because go test turns some failures into panics. The plain run shows only one failure of a test,
-// so a subtest need only have failed.
+// hasFailed reports whether a test has failed in a plain run that ended before the simulated runs began. If cause is
+// not nil, the test must have had that failure, or a crash, because go test turns some failures into panics. The plain
+// run shows only one failure of a test, so a subtest need only have failed.
 func (s *plainStep) hasFailed(test run.Test, cause *explore.Failure) bool {
 	name := gotest.NameOf(test.Name)
 	isOwn := func(f plainrun.Failure) bool {

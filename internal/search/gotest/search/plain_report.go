@@ -25,8 +25,8 @@ func isSimulated(test string) bool {
 }
 
 // report adds the failures of a plain run to the findings, unless the findings already have them. It reports whether
-// the run has any failure besides the failures that control runs have shown to be caused by windtunnel, or that are
-// reported separately as flaky tests.
+// the run has a failure that is not excused. A failure is excused if control runs have shown that windtunnel has caused
+// it, or if it is reported separately as a flaky test.
 func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 	p := plain.Test.Package
 	files, excused := s.filesOf(p), 0
@@ -58,7 +58,7 @@ func (s *plainStep) report(plain *plainrun.Run, r *Result) (hasFailed bool) {
 		}
 	}
 	reproduced := s.detector.reproduce(p, open)
-	// s.other is the account of the "not checked" lines, and of the runs that have not passed.
+	// s.other collects the "not checked" lines of the report, and counts the runs that have not passed.
 	r.Findings, s.other = append(r.Findings, reproduced...), s.other.Plus(account.OfFailed(account.Facts{}, len(open)))
 	for _, f := range open {
 		if !explainPlain(r.Findings, plain, f) {

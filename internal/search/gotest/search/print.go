@@ -66,7 +66,7 @@ func (e *Engine) promisingFlags() (flags []string) {
 		if !b.Alone { // Alone says that the test has no other goroutine or process.
 			concurrent, timed, folders[e.roster.tests[name].Package.Folder] = true, timed || b.ReadsClock, true
 		}
-		leaves = leaves || len(b.Left) > 0
+		leaves = leaves || len(b.Left) > 0 // Left has the goroutines that outlive the test.
 	}
 	for folder := range folders { // Search the source, because a run does not report its timers.
 		timed = timed || slices.ContainsFunc(timerCalls, func(call string) bool { return hasCall(folder, ".go", call) })

@@ -19,11 +19,11 @@ const (
 	enoughFailures = 8 // A more exact rate would hardly shorten `windtunnel verify`.
 )
 
-// addRates measures, within limit, how often further runs have a failure that was shrunk, and adds these rates to the
-// failure's settings.
+// addRates measures, within limit, how often further runs repeat the shrunk failure that e explains. It stores these
+// rates in c, the settings that are saved in the failure file.
 func (r *reducer) addRates(c *settings.Config, e explain.Explanation, limit time.Duration) {
-	// A search with the filter Wanted has ended at its first failure, so its own runs give no good rate. Busy also
-	// delays goroutines as on a busy machine.
+	// Wanted is set if the search looks for one known failure. Such a search has ended at its first failure, so its own
+	// runs give no good rate. With Busy, the runs also delay goroutines as on a busy machine.
 	if r.env.Wanted != nil && !e.Test.Programs {
 		more := r.measure(e, Campaign{Seeds: freshBatch, Busy: r.env.Busy, For: limit / 2})
 		c.Rate = settings.Rate{Failed: c.Rate.Failed + more.Failed, Runs: c.Rate.Runs + more.Runs}

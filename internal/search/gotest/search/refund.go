@@ -24,7 +24,7 @@ func minSliceOf(tests int, total time.Duration) time.Duration {
 }
 
 // refund extends the search by the time by which a run has exceeded its slice. first is the duration of the run itself,
-// and took also includes the repetitions of that run.
+// and took also includes the repetitions of that run. s is the running search, whose tests share its time.
 func (s *sharing) refund(test int, first, took time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

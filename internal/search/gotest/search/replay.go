@@ -123,6 +123,7 @@ func (p *replayer) replayOne(test run.Test, scenario string, kept findings.Kept,
 		return
 	}
 	test.MayBeTimeout = nil // A stored failure counts even if it needs long delays.
+	// The search may put a failure off because it hides the failure that the user is looking for.
 	if p.env.postpones(test, verdict.CauseOf(kept.File)) {
 		p.env.printf("not replayed: %s: it is not the wanted failure\n", ShortPath(kept.Path))
 		return

@@ -93,11 +93,12 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 				continue
 			}
 			if slices.ContainsFunc(all, func(f *foundFailure) bool {
-				// A group is a test that consists of several tests, its members, which run in one process.
+				// test may consist of several tests, its members, which run in one process.
 				return hasMemberOf(test, r.tests[f.scenario]) && test.Same(f.Outcome.Failure, cause)
 			}) {
 				continue // A test that runs after other tests also has their failures.
 			}
+			// A swapped race is a data race that was already found, with its two accesses in the opposite order.
 			if first := r.findSwappedRace(all, report.Scenario, cause); first != nil {
 				first.addSwapped(test, found, report)
 				continue
@@ -111,6 +112,7 @@ func (r *reducer) distinct(reports []explore.Report) (all []*foundFailure) {
 			// Failed checks of different tests are never merged: all workloads use the same names for their checks,
 			// whatever servers they test.
 			isCheck := cause.Invariant && cause.Who == nodes.TestName && test.Races == ""
+			// Kinds are ordered by severity, so this selects leaks and all more severe kinds.
 			if explain.KindOf(cause, nil) <= explain.Leak && !verdict.InTestCode(cause) && !isCheck {
 				place := failureIDIn(test.Package.Path, test, cause)
 				if first := byPlace[place]; first != nil {
@@ -279,6 +281,7 @@ func (r *reducer) withoutFile(f explain.Finding, test run.Test, found explore.Fo
 // keep writes the files of a finding. For a reduced failure, it also measures within the time limit how often the
 // failure occurs.
 func (r *reducer) keep(f *explain.Finding, test run.Test, e explain.Explanation, reduced bool, limit time.Duration) {
+	// stored has the settings that go into the failure file.
 	stored := r.env.failureSettings(test, e.Cause)
 	stored.Rate, stored.Busy, stored.Lines = settings.Rate{Failed: f.Times, Runs: f.Runs}, r.env.Busy, linesOf(e, *f)
 	for _, name := range f.Also {

@@ -52,7 +52,7 @@ func (r *reducer) keepDisks(f *explain.Finding, e explain.Explanation) {
 	if !e.Narrative.HasDisksToKeep() || r.env.ctx.Err() != nil {
 		return
 	}
-	folder := findings.Beside(f.File, ".disks")
+	folder := findings.Beside(f.File, ".disks") // the path of the failure file, with this extension
 	keep := run.Options{Chooser: choice.NewReplayer(e.File.Choices, nil), Keep: folder}
 	if _, err := e.Test.Run(r.env.ctx, keep); err != nil {
 		r.env.reportErrors(fmt.Errorf("keep the disks of a failure: %w", err))

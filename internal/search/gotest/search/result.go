@@ -297,7 +297,7 @@ func JSON(out io.Writer, r Result) (err error) {
 			Evidence string `json:"evidence,omitempty"`
 		}{"failure", isNote(f), f, "", f.TimingHint()}))
 	}
-	demanded, _ := assertions.Split(r.Assertions)
+	demanded, _ := assertions.Split(r.Assertions) // the assertions that must hold in at least one run
 	for _, a := range demanded {
 		err = cmp.Or(err, encoder.Encode(struct {
 			Type string `json:"type"`

@@ -443,7 +443,7 @@ const maxLeft = 10
 // printLeftGoroutines prints the source locations of the goroutines that tests leave behind in every run. Unless
 // --leaks is given, nothing else reports them.
 func (r *roster) printLeftGoroutines(examined []*candidate) {
-	if r.env.Leaks || !r.env.Verbose { // See promisingFlags.
+	if r.env.Leaks || !r.env.Verbose { // Without -v, the search only suggests --leaks; see promisingFlags.
 		return
 	}
 	tests := map[string][]string{} // by place

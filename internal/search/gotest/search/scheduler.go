@@ -22,11 +22,11 @@ type scheduler struct {
 	ownStarts       int               // how many of a test's first seeds run package initialization anew
 	earlierProgress map[string]Memory // what earlier searches know about each package
 	round           Round             // the zero value, except in Engine.SearchAgain
-	began           time.Time         // when Config.For began
-	built           time.Duration     // the time that had already been spent on building programs when Config.For began
+	began           time.Time         // when the clock of the search's time budget, Config.For, was started
+	built           time.Duration     // the time that had already been spent on building programs at began
 	took            time.Duration     // the time of the campaigns
 	searchTime      time.Duration     // the time of searchTests, which includes the baselines
-	overtime        time.Duration     // the time that is not charged to Config.For; see inOvertime
+	overtime        time.Duration     // the time that does not count against the budget; see inOvertime
 
 	all    []*candidate // tests and subtests
 	shared *sharing     // the campaign of the candidates that were admitted; see admit
@@ -54,9 +54,9 @@ func (s *scheduler) searchTests(all []run.Test) {
 		return nil
 	})
 	s.watch.started, s.watch.printed = s.began, s.began
-	s.watch.settleKnown(all) // A test needs no search if a failure file already shows its wanted failure.
+	s.watch.settleKnown(all) // A test needs no search if a failure file already shows the failure sought.
 	s.shared = s.campaign().newSharing()
-	s.shared.othersWait = true
+	s.shared.othersWait = true              // Tests that the campaign does not have yet will need time, too.
 	tests := s.candidates(s.enumerate(all)) // enumerate first runs the systematic search.
 	s.all = tests
 	s.admitAll(tests, minRunTimeLimit)
@@ -83,11 +83,12 @@ func (s *scheduler) searchTests(all []run.Test) {
 		s.searchToMinimum()
 	}
 	limit := max(s.timeLeft(), time.Millisecond)
-	// s.roster.orders is empty unless interleavings were enumerated. The first runs may have taken all the time.
+	// The first runs may have taken all the time. Unless interleavings were enumerated, which s.roster.orders records,
+	// give the campaign at least a quarter of the budget anyway.
 	if len(s.roster.orders) == 0 {
 		limit = max(limit, s.env.For/4-s.took)
 	}
-	reserved := s.neighborTime(tests, limit)
+	reserved := s.neighborTime(tests, limit) // the time for running several tests together in one process
 	s.search(limit-reserved, focus{})
 	s.searchInOvertime()
 	reports := s.shared.finish(s.env.ctx)
@@ -106,7 +107,8 @@ func (s *scheduler) finish(reports []Report) {
 	}
 }
 
-// isSettledPart reports whether c is a subtest that needs no runs, because its suite already has the wanted failure.
+// isSettledPart reports whether c is a subtest that needs no runs, because its suite already has the failure that the
+// search looks for.
 func (s *scheduler) isSettledPart(c *candidate) bool { return c.isSubtest && s.watch.isSettled(c.test) }
 
 func (s *scheduler) isUntried(c *candidate) bool { return c.baseline == nil && !s.isSettledPart(c) }
@@ -223,7 +225,7 @@ func (s *scheduler) searchCheapest(limit, maxNeed time.Duration) {
 	}
 }
 
-// search continues the campaign for some time.
+// search continues the campaign for the time limit. Only the tests that f selects get runs; the zero focus selects all.
 func (s *scheduler) search(limit time.Duration, f focus) {
 	started := time.Now()
 	s.shared.minSlice = minSliceOf(len(s.all), s.env.For)
@@ -244,7 +246,7 @@ func (s *scheduler) campaign() Campaign {
 // must always lead to the same runs.
 func (s *scheduler) loadProgress() {
 	s.earlierProgress = map[string]Memory{}
-	if !s.env.Resume || s.env.With.IsSet() { // the data of servers may change while the tests do not
+	if !s.env.Resume || s.env.With.IsSet() { // With has the servers of --with, whose data may change at any time.
 		return
 	}
 	for _, p := range s.build.Packages {

@@ -119,7 +119,8 @@ func TestGroupsCountOnlyWithRunsInWhichTheirRequestsOverlapped(t *testing.T) {
 		}
 	}
 	require.NoError(t, s.conclude(), "some groups have run")
-	// Uncounted has the under-explored groups that had enough runs, of which too few count.
+	// Uncounted is the number of under-explored groups that had enough runs, but too few that count. A run in which a
+	// rate limiter has refused requests does not count.
 	require.Equal(t, Coverage{Searched: 1, Hardly: 1, Not: 2, Skipped: 1, Uncounted: 1}, s.result.Coverage())
 	require.Regexp(t, `never: skipped: in 50 of 50 runs .* 429 .* rate limiter`, out.String())
 	require.Contains(t, out.String(), "seldom: in 45 of 50 runs")

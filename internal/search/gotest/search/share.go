@@ -42,7 +42,7 @@ func (p *Progress) newness() float64 {
 // contender is a test that may get the next run.
 type contender struct {
 	Progress
-	alone     bool // the test's baseline has only one possible schedule, since no goroutine runs beside it
+	alone     bool // the test's baseline has only one possible schedule, since no goroutines run concurrently
 	isSubtest bool // the test is a subtest of a suite
 	rivals    int  // the number of other subtests that divide one share of the time with this subtest
 	weight    int  // the test's time as a multiple of a usual test's time; 0 means 1
@@ -82,8 +82,8 @@ func (c *contender) finished() bool {
 }
 
 // weightedTime returns the priority of a test for the next run, where lower is sooner. It is the time that the test has
-// used, scaled up if few of its runs had a new order. A test with one schedule comes after equally quick tests have had
-// enoughRuns, and then counts as a test whose runs show nothing new.
+// used, scaled up if few of its runs had a new order. A test with one schedule waits until other tests of the same
+// speed have had enoughRuns runs, and then counts as a test whose runs show nothing new.
 func (c *contender) weightedTime() float64 {
 	spent := (c.Spent + time.Duration(c.active)*c.took) * time.Duration(1+c.rivals) / time.Duration(max(c.weight, 1))
 	switch {
@@ -213,7 +213,7 @@ func runsBefore(a, b *contender) bool {
 	return first < second || first == second && a.took < b.took
 }
 
-// turns lets the packages of a search take turns, because there is room for the run servers of only a few at a time.
+// turns lets the packages of a search take turns, because only a few packages can have run servers at a time.
 type turns struct {
 	all       []int
 	packageOf []string // by test

@@ -22,7 +22,7 @@ func TestTestsThatCanRaceGetMoreRuns(t *testing.T) {
 		want  int // the index of the test that gets the next run, or -1 for none
 	}{
 		{"the fastest comes first", []contender{{took: 9 * ms}, {took: 3 * ms}, {took: 5 * ms}}, 1},
-		{"then one that has had no time", []contender{
+		{"a test without runs comes before a faster test that has run", []contender{
 			{took: 3 * ms, Progress: searched(1, 1, 3*ms)}, {took: 900 * ms},
 		}, 1},
 		{"a run that has begun counts", []contender{{took: 3 * ms, begun: 1, active: 1}, {took: 900 * ms}}, 1},
@@ -32,24 +32,24 @@ func TestTestsThatCanRaceGetMoreRuns(t *testing.T) {
 		{"a test whose orders are known gets less time", []contender{
 			{took: 3 * ms, Progress: searched(100, 0, 300*ms)}, {took: 3 * ms, Progress: searched(200, 200, 600*ms)},
 		}, 1},
-		{"but some", []contender{
+		{"a test whose orders are known still gets some time", []contender{
 			{took: 3 * ms, Progress: searched(100, 0, 300*ms)},
 			{took: 3 * ms, Progress: searched(9000, 9000, 27000*ms)},
 		}, 0},
 		{"a test with one schedule can wait", []contender{
 			{took: 3 * ms, alone: true}, {took: 4 * ms, Progress: searched(10, 10, 40*ms)},
 		}, 1},
-		{"until others were searched", []contender{
+		{"a test with one schedule runs once the others are searched", []contender{
 			{took: 3 * ms, alone: true}, {took: 4 * ms, Progress: searched(20, 20, 80*ms)},
 		}, 0},
-		{"and is done after few runs", []contender{
+		{"a test with one schedule is done after few runs", []contender{
 			{took: 3 * ms, alone: true, begun: aloneRuns}, {took: 3 * ms, Progress: searched(9000, 9000, 27000*ms)},
 		}, 1},
-		{"also if earlier calls have run it", []contender{{alone: true, Progress: searched(aloneRuns, 0, ms)}}, -1},
-		{"unless one of its runs has had goroutines", []contender{
+		{"runs of earlier searches count, too", []contender{{alone: true, Progress: searched(aloneRuns, 0, ms)}}, -1},
+		{"a test is not done early if one of its runs has had goroutines", []contender{
 			{alone: true, Progress: Progress{Runs: aloneRuns, Interacts: true}},
 		}, 0},
-		{"its second run comes after the first runs of others", []contender{
+		{"the second run of a test with one schedule follows the first runs of others", []contender{
 			{took: ms, alone: true, Progress: searched(1, 1, ms)}, {took: 3 * ms, alone: true},
 		}, 1},
 		{"equal orders do not keep a test under-explored", []contender{
@@ -61,6 +61,7 @@ func TestTestsThatCanRaceGetMoreRuns(t *testing.T) {
 		for i := range c.tests {
 			open = append(open, i)
 		}
+		// next chooses the test that gets the next run. open has the indexes of the tests that have not ended.
 		require.Equal(t, c.want, next(open, c.tests, budget{share: time.Minute, left: time.Minute}), c.what)
 	}
 	require.Equal(t, 2, next([]int{2}, make([]contender, 3), budget{}), "the others have ended")

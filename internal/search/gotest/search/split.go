@@ -70,7 +70,7 @@ func (d *splitTest) isSuite() bool {
 }
 
 // mayBeSuite reports whether the baseline of a test suggests that the test is a suite, so that its subtests are worth
-// listing.
+// listing. Divisible says that the test can be split, and Completed counts its innermost subtests.
 func (s *splitter) mayBeSuite(c *candidate) bool {
 	b := c.baseline
 	if s.env.WholeSuites || b == nil || !b.Divisible || b.OnlySkips || b.Obstacle == run.Skips {
@@ -162,7 +162,7 @@ func (s *splitter) needsSuite(c *candidate) bool {
 	p.inSuite = unconfirmed || stopped && !p.Broken
 	if unconfirmed {
 		p.alone = account.OfSetAside(p.whyUnconfirmed(*b.Found), b.Failures())
-	} else if p.inSuite { // The run that has listed the subtests serves as the control run: the part passed there.
+	} else if p.inSuite { // The run that listed the subtests is the control run: the part passed there.
 		listed := func(account.Control) account.Outcome { return account.Gone }
 		p.alone = account.OfSetAside(account.Decide(account.Facts{Alone: true}, listed), b.Failures())
 	}

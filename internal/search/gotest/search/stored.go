@@ -15,7 +15,7 @@ import (
 )
 
 // needsOwnBuild reports whether a failure file contains a test that --types has generated, and that this search has not
-// built.
+// built. kept is the file, as read from a folder of failures.
 func (e *env) needsOwnBuild(all []run.Test, kept findings.Kept) bool {
 	source := settings.Read(kept.File.Config).TypeTest
 	test, _, ok := testOfStored(all, kept.File.Scenario)

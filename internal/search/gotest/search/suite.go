@@ -64,7 +64,7 @@ type Traits struct {
 	AreGoTests     bool          // go test could run them, but would skip those with a cluster
 	SuggestsFlags  bool          // a search that finds nothing suggests flags that were not given
 	QuotesBodies   bool          // errors and the reasons for skipped tests may quote a response after a colon
-	HasGroups      bool          // neighboring tests also run in one process
+	HasGroups      bool          // tests that share a process under go test are also searched in one process
 
 	Runs      run.Traits
 	Generator Generator // nil unless the tests are generated

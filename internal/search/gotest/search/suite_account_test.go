@@ -19,10 +19,10 @@ func TestGroupsPassOnlyIfOneCouldShowARace(t *testing.T) {
 		other  Searchable
 		passes bool
 	}{
-		"no time":         {Searchable{Reason: noTime}, false},
-		"only serial":     {Searchable{Reason: noTime, Account: passed}, false},
-		"interrupted run": {Searchable{Runs: 1, Account: account.OfSetAside(account.Interrupted, 1)}, false},
-		"under-explored":  {Searchable{Runs: 2, Account: passed}, true},
+		"no time":          {Searchable{Reason: noTime}, false},
+		"only serial runs": {Searchable{Reason: noTime, Account: passed}, false},
+		"interrupted run":  {Searchable{Runs: 1, Account: account.OfSetAside(account.Interrupted, 1)}, false},
+		"under-explored":   {Searchable{Runs: 2, Account: passed}, true},
 	} {
 		var out strings.Builder
 		e := New(t.Context(), Config{Out: &out})

@@ -22,8 +22,9 @@ import (
 // timedSuite is a fake suite of tests that use goroutines. Each run of a test takes a fixed amount of virtual time.
 type timedSuite struct {
 	singleTests
-	took   map[string]time.Duration                 // the duration of one run, by test name
-	maxFor time.Duration                            // the time up to which the search runs over its limit
+	took map[string]time.Duration // the duration of one run, by test name
+	// Config.MaxFor: how long the search may last to give each test a turn.
+	maxFor time.Duration
 	each   func(run.Test, overlay.Run, *run.Result) // may change the result of each run; may be nil
 }
 
@@ -129,7 +130,7 @@ func TestNoPlainBuildTakesTheTimeOfTheSearch(t *testing.T) {
 
 func TestFailedAndSequentialTestsWaitUntilAllHaveHadARun(t *testing.T) {
 	for _, isSequential := range []bool{true, false} {
-		// Seeds has the delay seeds that each test has run with. begunBefore is the number of tests that had begun when
+		// seeds has the delay seeds that each test has run with. begunBefore is the number of tests that had begun when
 		// one of the first ten tests, which are sequential or fail, got its third seed.
 		seeds, begunBefore := map[string][]uint64{}, 0
 		s := timedSuite{each: func(test run.Test, p overlay.Run, r *run.Result) {

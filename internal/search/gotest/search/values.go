@@ -95,6 +95,7 @@ func (e *Engine) measureValues(
 		}
 	}
 	campaigns := []Campaign{fresh}
+	// Provocation.Aims has the lines at which the failure has needed delays.
 	if planner, ok := provoke.NewPlanner(p, config.Provocation.Aims, settings.AtLines, file.Choices); ok {
 		aimed := fresh
 		aimed.Base, aimed.Seeds, aimed.Planner = fresh.Base-1, aimedBatch, planner.Plan

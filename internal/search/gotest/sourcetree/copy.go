@@ -81,8 +81,9 @@ func (c *privateCopy) update(ctx context.Context) error {
 	return (&syncer{privateCopy: c, ctx: ctx}).run(true)
 }
 
-// reset makes the copy equal to the repository after a run, and returns a file that the run had left changed, or "". If
-// the record names all changes, the cost does not depend on the size of the repository.
+// reset makes the copy equal to the repository after a run, and returns a file that the run had left changed, or "".
+// record lists the paths that the run has written. If it is complete, the cost does not depend on the size of the
+// repository.
 func (c *privateCopy) reset(ctx context.Context, record writes.Record) (discarded string, _ error) {
 	s := syncer{privateCopy: c, ctx: ctx, changed: map[string]bool{}, entriesToVisit: map[string][]string{}}
 	needsAll := record.IsIncomplete

@@ -10,7 +10,8 @@ const (
 	withCopy     mode = 1 << iota // a private copy of the repository
 	withHome                      // a private home folder
 	withRestarts                  // restart system calls that a signal interrupts while the firewall checks them
-	inPlace                       // no limit on writes, and no other run beside it; the other flags then have no effect
+	// No limit on writes, and no other run at the same time; the other flags then have no effect.
+	inPlace
 
 	private = withCopy | withHome
 )
@@ -21,7 +22,7 @@ func (m mode) has(other mode) bool { return m&other != 0 }
 type Ending struct {
 	HasCleanedUp bool // the process has not started, or its tests have come to their end
 	HasFailed    bool
-	FailsAgain   bool   // the process has failed, and another with the same settings would fail in the same way
+	FailsAgain   bool   // the process has failed, and a repetition would fail in the same way
 	Writer       Writer // the code whose write was refused, if any
 }
 

@@ -42,8 +42,9 @@ type Output interface {
 // lastWord matches the line that package testing prints when all tests have ended, and one of them has failed.
 var lastWord = regexp.MustCompile(`(?m)^FAIL\r?$`)
 
-// RunPlain is like Run, for a Plain. It returns how the last process has ended, and its output with the user's paths.
-// The error is nil only if the test has passed.
+// RunPlain is like Tree.Run, for a test binary without the seeded scheduler. It returns how the last process has ended,
+// and its output, in which the paths of the View are replaced by the paths of the user's own folders. The error is nil
+// only if the test has passed.
 func (t *Tree) RunPlain(ctx context.Context, p Plain) (ended group.Ended, output string, err error) {
 	p.isUnguarded = !hasFirewall() && (!portable.On || p.LacksOverlay)
 	unjudged := t.Run(ctx, p.Request, func(ctx context.Context, v View) Ending {

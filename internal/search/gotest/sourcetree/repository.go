@@ -28,7 +28,7 @@ type repository struct {
 	// name is the folder that is copied, as the user names it, and root is the same folder with symbolic links
 	// resolved. If the repository is too large, that folder is just the module. Neither changes once there is a copy.
 	name, root    string
-	copiedFolders []string // the folders that are copied: whole, or only the module
+	copiedFolders []string // the folders that are copied: allFolders, or only the module
 
 	version atomic.Uint64 // counts the known changes of the user's files
 

@@ -28,7 +28,7 @@ type inode struct{ device, number uint64 }
 type syncer struct {
 	*privateCopy
 	ctx            context.Context
-	changed        map[string]bool     // the paths that a run has reported
+	changed        map[string]bool     // the paths that a run has reported as changed
 	entriesToVisit map[string][]string // for each folder, the entries that lead to these paths
 
 	discarded string           // the first file whose copy was changed, and whose changes were discarded

@@ -31,7 +31,7 @@ type Tree struct {
 	packages     map[string]*suite
 	repositories map[string]*repository
 	halted       error  // why no further run may start; see Err
-	discarded    string // see TakeDiscarded
+	discarded    string // the first file that a run has left changed in a private copy; see TakeDiscarded
 	isTaken      bool   // TakeDiscarded has returned a path
 }
 

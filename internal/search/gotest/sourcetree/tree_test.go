@@ -103,7 +103,7 @@ func TestEachRunBeginsWithTheFilesOfTheRepository(t *testing.T) {
 					v.Writes.Change(filepath.Join(withoutLinks(filepath.Dir(path)), filepath.Base(path)))
 					v.Writes.Change(withoutLinks(path))
 				} else {
-					v.Writes.LoseTrack()
+					v.Writes.LoseTrack() // Any path of the copy may have changed.
 				}
 				return path
 			}
@@ -151,6 +151,7 @@ func TestACopyIsPrivateAndRemovingItFollowsNoLinks(t *testing.T) {
 		require.NoError(t, os.Symlink(f.home+"/shared", v.Folder+"/data"))
 		v.Writes.LoseTrack()
 	})
+	// TakeDiscarded returns the original path of a file that a run has left changed in its copy.
 	require.Equal(t, f.pkg.Folder+"/a", f.TakeDiscarded())
 	f.Close()
 	require.Empty(t, entriesOf(os.TempDir()))
@@ -262,7 +263,7 @@ func TestUnguardedProcessRunsInPlaceWithOneWarning(t *testing.T) {
 	for range 2 {
 		require.NoError(t, f.run("TestA", func(v View) Ending {
 			if !v.IsInPlace() {
-				v.Writes.Refuse("")
+				v.Writes.Refuse("") // An empty path stands for writes that cannot be checked.
 			}
 			return Ending{HasCleanedUp: true}
 		}))

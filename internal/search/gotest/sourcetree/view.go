@@ -87,8 +87,9 @@ func (v View) changedBy(record writes.Record) (changed mode) {
 	return changed
 }
 
-// acquireView returns the view for a process that runs tests of the suite's package. Release the view with
-// releaseView. Its zones tell the process what kind of folder each path belongs to; see shm.Zone.
+// acquireView returns the view for a process that runs tests of the suite's package. m says which private folders the
+// process gets, or that it may write to the user's own folders (inPlace). Release the view with releaseView. The view's
+// zones tell the process what kind of folder each path belongs to; see shm.Zone.
 func (s *suite) acquireView(ctx context.Context, m mode) (v View, err error) {
 	v.Zones, v.Writes = zoneOf(shm.ZoneStart, s.folder), &writes.Monitor{RestartsCalls: m.has(withRestarts)}
 	if m.has(inPlace) {

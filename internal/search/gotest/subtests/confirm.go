@@ -65,8 +65,8 @@ func TryInSuite(ctx context.Context, alone run.Test, found explore.Found, compan
 		return account.Unclear
 	}
 	f := failure{cause: cause, anchors: anchorsOf(r.Result), conditions: explore.Choices{}}
-	// maxPeriods is the number of parts of a run in which searchIn adds delays: the subtest, the setup and the
-	// teardown.
+	// searchIn adds delays in maxPeriods parts of a run: the subtest, the setup and the teardown. For each part, it
+	// gets as many runs as it took to find the failure.
 	f.sites, f.runs = sitesOf(r.Visits), minSearchRuns+maxPeriods*found.Index
 	for key, answer := range choices {
 		if _, isDelay := gotest.DelayOf(key, answer); !isDelay {

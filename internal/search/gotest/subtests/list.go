@@ -12,7 +12,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 )
 
-// A Subtest is a direct subtest of a suite, as it has run there without delays.
+// A Subtest is a direct subtest of a suite, which is a top-level test with subtests. Its fields describe a run of the
+// suite without delays.
 type Subtest struct {
 	Name    string `json:"name"`             // without the name of the suite
 	Tests   int    `json:"tests"`            // counts this subtest and the subtests below it

@@ -69,8 +69,8 @@ func TestDelayMovesToTheSameOperationInTheSuite(t *testing.T) {
 			visits = append(visits, shm.Visit{Goroutine: id, Point: uint32(i + 1), Site: site})
 		}
 	}
-	// Sites: once runs only in the first run, shared in every subtest, own in the failing subtest, and other in another
-	// subtest.
+	// These constants name sites. The site once is visited only in the first run, shared in every subtest, own in the
+	// failing subtest, and other in another subtest.
 	const once, shared, own, other = 1, 2, 3, 4
 	start(1, 2)
 	start(2, 10, own)

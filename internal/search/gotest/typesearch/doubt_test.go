@@ -21,8 +21,9 @@ func (passing) Start(context.Context, run.Test, overlay.Run, run.Options) (run.R
 	return run.Result{Result: overlay.Result{Passed: true}}, nil
 }
 
-// A note is a failure that may follow from a wrong guess about the type, and so does not fail the search. Running out
-// of memory is a note, because earlier programs in the same process may have used the memory.
+// A note is a failure that may follow from a wrong guess about the type, and so does not fail the search. A program is
+// a generated set of calls of the type's methods. Running out of memory is a note, because earlier programs in the same
+// process may have used the memory.
 func TestAFailureThatEarlierProgramsMayHaveCausedIsOnlyANote(t *testing.T) {
 	var f explain.Finding
 	f.OutOfMemory = true
@@ -51,7 +52,7 @@ func TestAPanicThatNeedsALateCloseIsANote(t *testing.T) {
 	found, err := typetest.Load(t.Context(), "../typetest/testdata", nil, []string{"./reach"})
 	require.NoError(t, err)
 	bus := found[0].Stored(typetest.Prefix+"Bus", nil)
-	// The sequential control reports no results, as after a panic.
+	// The control run that makes the calls one after another reports no results here, as it would after a panic.
 	c := rerun{t.Context(), run.Test{Harness: passing{}}, program.Finding{Kind: program.Panics}}
 	for text, want := range map[string]string{"Send;Send;after:Close": "is closed", "Send;Close": "^$"} {
 		p, err := program.Parse(text)

@@ -65,7 +65,7 @@ func (s *subject) generateTests(name string) (tests []Test) {
 	}
 	if slices.ContainsFunc(s.methods, method.needsOtherTest) {
 		other := *chosen[0].writer
-		other.isComplement = true
+		other.isComplement = true // This test calls the methods that the first test leaves out.
 		add(candidate{writer: &other, constructor: chosen[0].constructor})
 	}
 	return tests
@@ -124,8 +124,8 @@ func (s *subject) candidates() (all []candidate) {
 	return all
 }
 
-// interval is the word that shows that a copied constructor passes a duration, as in time.Second. Without a duration, a
-// value often has no background work.
+// interval is the identifier by which a copied constructor is seen to pass a duration, as in time.Second. Without a
+// duration, the constructed value often has no background work.
 const interval = "Second"
 
 // isFeature reports whether a word of a constructor may select a behavior: it is a function or a field of the package.

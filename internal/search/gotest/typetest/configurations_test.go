@@ -24,6 +24,7 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 		"Store": {
 			`Open(Options{Dir: t.TempDir(), Table: "users"})`, `case 0: return "users"`,
 			"(*Store).WithPrefix, ops.Finally((*Store).Close), (*Store).Prefix, Rows,", "left out: Fatal",
+			// ops.Beside makes the first method run concurrently with the other methods that it lists.
 			`ops.Beside("Touch", "Touch"`,
 		},
 		"Store_2": {"Open(Options{Flush: 3 * time.Second})"},
@@ -52,6 +53,7 @@ func TestConfigurationsAndFunctionsGetTests(t *testing.T) {
 		return found[0].Doubt(tests["package"], f)
 	}
 	require.Empty(t, global(program.Race, Access{protection: exclusive}, Access{}))
+	// The reason Unlocked says that neither access is synchronized, and that nothing promises concurrent use.
 	require.Equal(t, account.Unlocked, global(program.Race, Access{}, Access{}))
 	require.Contains(t, global(program.Hang), "an earlier run")
 }

@@ -29,7 +29,7 @@ func shareable(t types.Type) (_ types.Type, operator string) {
 
 // learnedConstructor returns a constructor that makes a value in the same way as one of the package's tests.
 func (w *writer) learnedConstructor(v *variable) (c constructor, ok bool) {
-	x := &excerpt{writer: w}
+	x := &excerpt{writer: w} // collects the statements that are copied from the test
 	shared, operator := shareable(v.object.Type())
 	c.result = shared
 	// x.failed means that the test's code cannot be copied, or should not be.
@@ -135,7 +135,7 @@ func isEasyToGuess(v *types.Var) bool {
 
 // guessedConstructor returns a constructor for a type that none of the package's tests constructs.
 func (w *writer) guessedConstructor() (constructor, error) {
-	if w.isPackage() {
+	if w.isPackage() { // The subject stands for the package's functions, and needs no value.
 		return constructor{result: types.NewPointer(w.named.Underlying()), body: "{ return nil }"}, nil
 	}
 	t, err := instantiate(w.named)

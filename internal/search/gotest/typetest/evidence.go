@@ -123,7 +123,7 @@ func (s *subject) promise() promise {
 	isImplied := s.ownsSynchronization() && (2*guarded >= concurrent || synchronized == concurrent)
 	isDenied := denyingDoc.MatchString(doc) || exclusiveDoc.MatchString(doc)
 	switch {
-	case s.isPackage():
+	case s.isPackage(): // the test calls the functions of a package, not the methods of a type
 		return implied
 	case allowsConcurrentUse(doc) && len(s.methods) > 0, isTested && !isDenied,
 		every(methods, method.isHandler) && !isDenied:

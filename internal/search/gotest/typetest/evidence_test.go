@@ -46,8 +46,8 @@ func TestSourceCodeDecidesWhatGeneratedTestsCall(t *testing.T) {
 	require.Equal(t, account.Setter, p.Doubt(library, race(t, "Lend;SetPaused")))
 	require.Equal(t, account.Restricted, p.Doubt(library, race(t, "Lend;Sort")))
 	require.Equal(t, account.Restricted, p.Doubt(p.Stored(library.Name, library.Source), race(t, "Lend;Sort")))
-	// A stored test without its EDIT comments stands for a test that was generated before the type documented the
-	// restriction.
+	// The generator marks what a user should review with EDIT comments. A stored test without them stands for a test
+	// that was generated before the type documented the restriction.
 	earlier := bytes.ReplaceAll(library.Source, []byte("EDIT"), nil)
 	require.Empty(t, p.Doubt(p.Stored(library.Name, earlier), race(t, "Lend;Sort")), "a later comment is ignored")
 }

@@ -32,6 +32,7 @@ func TestGeneratedTestsFollowThePackagesOwnTests(t *testing.T) {
 		`return value.Plan("@daily")`,
 		`(*Queue).Len, (*Queue).Clear,`,
 		`ops.Arg(func(int) Job { return Job{Name: "mail"} })`,
+		// ops.Beside makes the first method run concurrently with the other methods that it lists.
 		`ops.Beside("Len", "Push", "Plan")`,
 	} {
 		require.Contains(t, source, part)
@@ -44,6 +45,10 @@ func TestGeneratedTestsFollowThePackagesOwnTests(t *testing.T) {
 	// Doubt gives the reason why a failure of a generated test may be no bug. want is "" if there is no doubt. A
 	// program lists calls: ";" separates goroutines, "," separates the calls of one goroutine, and "before:" marks the
 	// setup.
+	//
+	// The reasons are: nobody receives from the type's channel (Unread); the test itself has started the leaked
+	// goroutine (OurLeak); the program acquires resources that it does not release (Unreleased); the type's comment
+	// denies concurrent use (DeniedUse); nothing promises concurrent use (Unpromised).
 	for _, c := range []struct {
 		test    Test
 		kind    program.Kind

@@ -48,8 +48,10 @@ type Package struct {
 	functions         []*ast.FuncDecl // the functions with a body, in the order of the source
 	declarations      map[types.Object]*ast.FuncDecl
 	effects           map[*ast.FuncDecl]effects // the cache of directEffects
-	locksets          map[*types.Func]*lockset
-	features          map[string]bool // nil until isFeature is called
+	locksets          map[*types.Func]*lockset  // the cache of locksetOf: which locks protect each method's accesses
+	// features is the set of names that may select a behavior of a value if its constructor mentions them: mainly
+	// the functions and exported fields of the package. It is nil until isFeature fills it.
+	features map[string]bool
 }
 
 // Load reads the packages that match patterns in a folder. flags are for go list. It compiles only their imports, and

@@ -18,7 +18,7 @@ type role int
 const (
 	anyTimeRole role = iota
 	starting         // before the other calls
-	restarting       // before the other calls, and once beside them
+	restarting       // before the other calls, and once concurrently with them
 	mayStart         // before the other calls, and at any time
 	mayClose         // as the last call of a goroutine, and at any time
 	serving          // in a goroutine of its own, before the other calls
@@ -343,7 +343,7 @@ func takesFunction(m method) bool {
 }
 
 // isSetter reports whether a method changes something without synchronization, while nothing shows that it may run
-// beside others. Such a method is either meant for setup, or lacks a lock by mistake.
+// concurrently with other methods. Such a method is either meant for setup, or lacks a lock by mistake.
 func (s *subject) isSetter(m method, all []method) bool {
 	return !m.does(synchronizes) && !m.isTestedConcurrently() && !allowsConcurrentUse(m.doc) && len(m.writes) > 0 &&
 		slices.ContainsFunc(all, func(other method) bool { return other.does(synchronizes) })

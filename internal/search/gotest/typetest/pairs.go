@@ -59,8 +59,8 @@ func weightOf(t Test, pairs []pair) int {
 	const maxOperations = 8
 	weight := min(len(t.methods), maxOperations)
 	switch {
-	// promise rates the evidence that the type is meant for concurrent use. It is implied if at least half of the
-	// methods that use mutable state synchronize.
+	// t.promise rates the evidence that the type is meant for concurrent use. It reaches the level named implied if at
+	// least half of the methods that use mutable state synchronize.
 	case t.promise < implied && !hasField(t.named, isMutex):
 		return 1
 	case len(pairs) > 0 && pairs[0].rank == suspectRank:
@@ -94,7 +94,8 @@ func areTestedTogether(a, b method) bool {
 	})
 }
 
-// pairSettings returns the settings that aim programs at pairs of methods, in the order of the pairs.
+// pairSettings returns the source of the arguments of ops.Check that make its programs call these pairs of methods
+// concurrently, in the order of the pairs.
 func (w *writer) pairSettings(pairs []pair) (settings []string) {
 	for len(pairs) > 0 {
 		first, names := pairs[0], []string{strconv.Quote(pairs[0].a)}

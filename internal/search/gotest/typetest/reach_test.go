@@ -41,6 +41,8 @@ func TestUsefulConstructionsAndRolesAreChosen(t *testing.T) {
 	p, tests := generateAndCheck(t, "./choice", map[string][]string{
 		"reporter": {
 			"value.Emit(started{})", "return io.Discard", "io.Closer.Close", " Gauge.Add,",
+			// In a generated test, ops.Beside makes the first method run concurrently with the other methods that it
+			// lists.
 			"result := value.Next()", "Reporter.Done,", `}), ops.Beside("Total", "Add"`,
 		},
 		"reporter_2": {"time.Second"},
@@ -50,6 +52,7 @@ func TestUsefulConstructionsAndRolesAreChosen(t *testing.T) {
 	})
 	require.Empty(t, p.Doubt(tests["package"], race(t, "New;New", Access{}, Access{})))
 	width := Access{entry: "choice.(*Screen).Width"}
+	// The reason Unlocked says that neither access is synchronized, and that nothing promises concurrent use.
 	require.Equal(t, account.Unlocked, p.Doubt(tests["Screen"], race(t, "Width,Start;Width", width, width)))
 }
 
@@ -79,12 +82,14 @@ func TestGeneratedValuesAndArgumentsReachMoreOfATypesCode(t *testing.T) {
 	// A test's weight is its share of the search time.
 	require.Equal(t, []int{2, 16}, []int{tests["Log"].Weight, tests["Table"].Weight})
 	read, write := Access{function: "reach.TestTypes_Table.func1"}, Access{function: "reach.(*Table).Put"}
+	// The reason Aliased says that the test has read a returned map or slice that is documented as not being a copy.
 	require.Equal(t, account.Aliased, p.Doubt(tests["Table"], race(t, "Raw;Put", read, write)))
 	require.Empty(t, p.Doubt(tests["Table"], race(t, "Raw;Put", write, write)),
 		"the comment of Raw does not excuse a race between two calls of Put")
 	require.Equal(t, []bool{false, true}, []bool{tests["Table"].NeverCloses, tests["Session"].NeverCloses})
 	bus := tests["Bus"]
 	require.Empty(t, p.Doubt(bus, race(t, "Send;Send")), "both calls lock")
+	// The reason Unpromised says that nothing promises that the type is safe for concurrent use.
 	require.Equal(t, account.Unpromised, p.Doubt(bus, race(t, "Send;Len")))
 	closed, _ := bus.ClosingFirst(parse(t, "Send;after:Len,Close"))
 	require.Equal(t, "before:Close;Send;after:Len", closed.String())

@@ -55,7 +55,8 @@ type Test struct {
 	methods map[string]method // by the keys under which generated programs call them
 }
 
-// WithAnyResult returns the source with the setting ops.AnyResult. Its lines keep their numbers.
+// WithAnyResult returns the source with the option ops.AnyResult, with which wrong results of calls are not failures.
+// The lines of the source keep their numbers.
 func (t Test) WithAnyResult() []byte {
 	file, err := parser.ParseFile(token.NewFileSet(), "", t.Source, parser.SkipObjectResolution)
 	if err != nil {
@@ -70,8 +71,8 @@ func (t Test) WithAnyResult() []byte {
 	return t.Source
 }
 
-// Prefix begins the names of the tests of Package.Tests. These names must differ from the names of drafts that a user
-// has kept.
+// Prefix begins the names of the tests of Package.Tests. These names must differ from the names of generated tests that
+// a user has saved and edited (see Draft).
 const Prefix = program.GeneratedPrefix
 
 // Tests returns the tests of each type of the package that may be meant for concurrent use, and of its functions.
@@ -101,9 +102,11 @@ func (p *Package) Tests() (tests []Test) {
 	return tests
 }
 
-// Stored returns a test of Tests with the source from a failure file. A doubt about whether concurrent use is allowed
-// turns a failure into a mere note. Stored keeps only the doubts that the comments in this source state, so that a doc
-// comment added to the type later cannot turn the stored failure into a note.
+// Stored returns the named test of Tests, with its source replaced by the source from a failure file.
+//
+// If it is doubtful whether the type allows concurrent use, a failure is only reported as a note. Stored keeps only the
+// doubts that the comments in the stored source state, so that a doc comment added to the type later cannot turn the
+// stored failure into a note.
 func (p *Package) Stored(name string, source []byte) Test {
 	test := Test{Type: strings.TrimPrefix(name, Prefix), Name: name, ComparesResults: true, promise: stated}
 	for _, now := range p.Tests() {
@@ -192,7 +195,8 @@ func (p *Package) WritePlain(source []byte, f plaintest.Finding) (plaintest.Sour
 	return plaintest.WriteChecked(checked, source, f)
 }
 
-// draft returns the test that Tests names after a type, such as Pool or Pool_2, for a user to keep.
+// draft returns the generated test with the given name, for a user to keep. The name is a type's name, such as Pool, or
+// has a number for a further configuration of the type, such as Pool_2.
 func (p *Package) draft(name string) (Test, error) {
 	typeName := name
 	if p.types.Scope().Lookup(name) == nil {

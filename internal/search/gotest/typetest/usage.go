@@ -36,7 +36,7 @@ type testCall struct {
 	receiver     *variable     // nil if the receiver is not a local variable
 	test         *ast.FuncDecl // the test function that contains the call
 	isConcurrent bool          // The call is not in the goroutine that has created the receiver.
-	isDetached   bool          // as in go v.Run()
+	isDetached   bool          // The call is the subject of a go statement, as in go v.Run().
 	isDeferred   bool
 }
 

@@ -252,7 +252,8 @@ func (v *values) fixed(o operation, index int) string {
 	if t.String() == "time.Duration" && (o.role == serving || setsInterval.MatchString(o.Name())) {
 		return v.qualified("time", "Second")
 	}
-	if o.does(locks) && v.isSubject(t) { // Check would pass the receiver, whose lock the method may then take twice.
+	// The function ops.Check would pass the receiver as the argument, and the method may then lock it twice.
+	if o.does(locks) && v.isSubject(t) {
 		return "func() " + v.name(v.shared) + " " + v.construction + "()"
 	}
 	if path := v.temporaryPath(o.signature.Params().At(min(index, o.signature.Params().Len()-1))); path != "" {

@@ -27,10 +27,11 @@ func OwnDuration(r overlay.Result) time.Duration {
 	}
 	own := Duration(r)
 	for _, d := range r.Delays {
+		// An overlay.Deadline delay lasts until a timer fires. An entry with Point 0 is no delay, but a priority.
 		if d.Point != 0 && d.Kind == overlay.Deadline {
 			return 0
 		}
-		own -= d.Kind.Stall()
+		own -= d.Kind.Stall() // Stall is how much virtual time such a delay lets pass
 	}
 	return max(own, 0)
 }

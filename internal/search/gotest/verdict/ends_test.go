@@ -50,6 +50,7 @@ func inLibrary(function string) records.Frame {
 
 // fail returns the record of a call of t.Fail with the given callers. logged is what the test has logged before it.
 func fail(logged string, callers ...records.Frame) records.Entry {
+	// seededFails is the hook that windtunnel adds to package testing to record a failure.
 	stack := append([]records.Frame{inTesting("seededFails"), inTesting("(*common).Fail")}, callers...)
 	return records.Entry{Kind: records.Failed, Text: logged, Stack: append(stack, inTesting("tRunner"))}
 }

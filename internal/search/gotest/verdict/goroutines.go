@@ -119,7 +119,8 @@ func stateOf(state string, frames []records.Frame) string {
 
 func (g goroutine) isTest() bool { return strings.Contains(g.stack, "testing.tRunner") }
 
-// inModule reports whether a frame is code of the module under test.
+// inModule reports whether a frame is code of the module under test. It is always false with legacyKeys, which computes
+// failure keys as earlier releases did, so that their stored failure files are recognized.
 func (j judge) inModule(f records.Frame) bool {
 	rest, below := strings.CutPrefix(filepath.ToSlash(f.File), filepath.ToSlash(j.pkg.Module)+"/")
 	return below && !j.legacyKeys && !strings.HasPrefix(rest, "vendor/") && !j.pkg.IsStandardFile(f.File) &&

@@ -42,21 +42,24 @@ func TestFailureIdentityIgnoresOnlyValues(t *testing.T) {
 		a, b *explore.Failure
 		same bool
 	}{
-		"random names":     {check("", "key qzx is lost"), check("", "key w7ux is lost"), true},
-		"other words":      {check("", "key 1 is lost"), check("", "key 1 is refused"), false},
-		"words in a list":  {check("", "[key lost]"), check("", "[key refused]"), false},
-		"names in a list":  {check("", "[key qzx]"), check("", "[key wuxv]"), true},
-		"what follows":     {check("", "lost"), check("", "lost"+laterFailure+"refused"), true},
-		"rows":             {check("TestA/#01", ""), check("TestA/#02", ""), false},
-		"sizes":            {check("TestA/65536", ""), check("TestA/100000", ""), false},
-		"seeds":            {check("TestA/seed=918273", ""), check("TestA/seed=5647382910", ""), true},
+		"random names":    {check("", "key qzx is lost"), check("", "key w7ux is lost"), true},
+		"other words":     {check("", "key 1 is lost"), check("", "key 1 is refused"), false},
+		"words in a list": {check("", "[key lost]"), check("", "[key refused]"), false},
+		"names in a list": {check("", "[key qzx]"), check("", "[key wuxv]"), true},
+		// laterFailure separates the message of a test's first failure from the message of a later failure.
+		"what follows": {check("", "lost"), check("", "lost"+laterFailure+"refused"), true},
+		"rows":         {check("TestA/#01", ""), check("TestA/#02", ""), false},
+		"sizes":        {check("TestA/65536", ""), check("TestA/100000", ""), false},
+		"seeds":        {check("TestA/seed=918273", ""), check("TestA/seed=5647382910", ""), true},
+		// The next three cases compare deadlocks by the places at which their goroutines wait.
 		"other waits":      {deadlock(park), deadlock(stats), false},
 		"further waits":    {deadlock(park), deadlock(park + stats), false},
 		"order and counts": {deadlock(park + stats), deadlock(stats + "3 times: " + park), true},
 		"values of a call": {panics("key 1 is lost"), panics("key 2 is lost"), true},
 		"panics of a call": {panics("key 1 is lost"), panics("key 1 is refused"), false},
-		"a moved start":    {leak("a.Open", 3), leak("a.Open", 4), true},
-		"another start":    {leak("a.Open", 3), leak("a.Watch", 3), false},
+		// The last two cases compare leaked goroutines by the function and the line that have started them.
+		"a moved start": {leak("a.Open", 3), leak("a.Open", 4), true},
+		"another start": {leak("a.Open", 3), leak("a.Watch", 3), false},
 	} {
 		require.Equal(t, c.same, Same(p, c.a, c.b), name)
 	}

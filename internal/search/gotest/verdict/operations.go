@@ -18,9 +18,9 @@ var (
 	leakStarterPattern = regexp.MustCompile(`(?m)^the goroutine that (\S+?)(?:\.func[\d.]+)? has started at `)
 )
 
-// programForm returns Identity.Form for a failure that ops.Check has found in a program, which is a generated set of
-// calls. The form is the words with which the calls panic, or the functions that have started the leaked goroutines.
-// Neither depends on the other calls of the program.
+// programForm returns Identity.Form, a text that tells apart failures with the same key, for a failure that ops.Check
+// has found in a program (a generated set of calls). The text has the words with which the calls panic, or the
+// functions that have started the leaked goroutines. Neither depends on the other calls of the program.
 func programForm(p gotest.Package, f *explore.Failure) string {
 	var parts []string
 	switch symptomIn(f.Key) {

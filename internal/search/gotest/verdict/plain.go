@@ -42,8 +42,9 @@ func dumpIn(text string) (dump string, ok bool) {
 // to the package prints them after all other tests have ended.
 const LeftoverMarker = "windtunnel: goroutines after the test:\n"
 
-// Shows reports whether the run has the same failure as cause, which a simulated run has found. It compares as much of
-// the Identity as the output shows. simulated is the output of that simulated run, or nil.
+// Shows reports whether the run has the same failure as cause, which a simulated run has found. It compares the
+// failures' identities (see Identity), as far as the output shows them. simulated is the output of that simulated run,
+// or nil.
 func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []byte) bool {
 	// The judge parses output into failures. decidingText is the part of a message that distinguishes failures with the
 	// same key.
@@ -74,7 +75,7 @@ func (r PlainRun) Shows(p gotest.Package, cause *explore.Failure, simulated []by
 	case s == Leak:
 		_, left, ok := strings.Cut(output, "found unexpected goroutines") // goleak's message
 		return ok && strings.Contains(left, cause.Function)
-	case s == LostSlot:
+	case s == LostSlot: // a goroutine has taken a slot of a semaphore or a pool, and never returned it
 		return Logged([]byte(output), strings.TrimPrefix(cause.Key, string(s)+" at "))
 	case s == Exits:
 		return !r.TimedOut && isSame(&explore.Failure{Key: cause.Key, Message: callsExit + output})

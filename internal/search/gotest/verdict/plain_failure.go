@@ -131,6 +131,7 @@ func (s Stored) IsInPlainRun(f *explore.Failure, output string) bool {
 	case stored == Exits && symptom == Exits: // An exit prints no line.
 		now.Key = s.Key
 	}
+	// An ordinary failed check has no symptom.
 	if SymptomOf(f) == "" && strings.HasPrefix(s.Key, now.Key) && positionPattern.FindString(s.Key) == f.Key {
 		now.Key = s.Key // The output of a check lacks its callers, which the stored key may have.
 	}

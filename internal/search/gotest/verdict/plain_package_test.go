@@ -82,10 +82,12 @@ func TestFailuresOfAPackageBelongToTheirTests(t *testing.T) {
 	}
 }
 
+// A Stored is the failure of a failure file. Is compares it with a failure of a simulated run, and IsInPlainRun with a
+// failure of a plain run.
 func TestADataRaceIsTheSameWhicheverAccessComesSecond(t *testing.T) {
 	p := gotest.Package{Module: "/m", Library: "/go/src"}
 	simulated := func(report string) *explore.Failure {
-		f := judge{pkg: p}.raceSides(report)[0]
+		f := judge{pkg: p}.raceSides(report)[0] // the two racing accesses, each as a failure
 		f.Message = report
 		return f
 	}

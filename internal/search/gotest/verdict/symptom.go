@@ -24,10 +24,10 @@ const (
 	Deadlock     Symptom = "deadlock"
 	Leak         Symptom = "leak"
 	OutOfSteps   Symptom = "no end"
-	TimesOut     Symptom = "timeout" // see Rules.Timeout
+	TimesOut     Symptom = "timeout" // the test has exceeded its time limit; see Rules.Timeout
 	Exits        Symptom = "exit"
 	WaitsOutside Symptom = "wait in real time"
-	LostSlot     Symptom = "lost slot" // see AsLostSlot
+	LostSlot     Symptom = "lost slot" // a goroutine never gives back a slot of a buffered channel
 
 	// The symptoms of package sim/ops.
 	ProcessCrashes = Symptom(program.Crash)

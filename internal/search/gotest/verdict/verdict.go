@@ -25,7 +25,7 @@ type Verdict struct {
 	CheckFailed   bool
 	Skipped       []Skip   // Skipped has the test or the subtests that have skipped themselves.
 	LeftAt        []string // LeftAt has each source line at which goroutines were left behind.
-	PlaysPrograms bool     // the test has called ops.Check, which runs programs: generated concurrent calls
+	PlaysPrograms bool     // the test has called ops.Check, which runs programs (generated sets of concurrent calls)
 	Throttled     bool     // a service has let in at most one of the concurrent requests, so nothing was checked
 	// Internal is set if Failure is a crash of the simulator, in the process of the test or of a node.
 	Internal *InternalError

@@ -37,8 +37,8 @@ func isMessage(t nodes.Transfer) bool {
 	return t.Kind == shm.FrameData || t.Kind == shm.FrameDial && t.Sent || t.Kind == shm.FrameAccepted && !t.Sent
 }
 
-// Apply sets Segment.Request in the traffic of the guests of a run. driver is the log of the test that sends the
-// requests, with a records.Request for each request.
+// Apply sets Segment.Request in the traffic of the guests (the database servers) of a run. driver is the log of the
+// test that sends the requests, with a records.Request for each request.
 func (l *Log) Apply(driver records.Log, guests []overlay.Guest) {
 	if len(l.transfers) == maxMessages {
 		return

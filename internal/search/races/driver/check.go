@@ -16,7 +16,9 @@ import (
 	"github.com/windtunnel/windtunnel/sim/cluster"
 )
 
-// ordering says what decides the order of the database statements in this run: the host, or random delays.
+// ordering says what decides the order of the database statements in this run. With journey.Unordered, random delays
+// do; otherwise the host does. With journey.OneOrder it runs a single order. With journey.Probing, the run only finds
+// out which groups the service accepts.
 var ordering = journey.Ordering(os.Getenv(journey.OrderingVariable))
 
 // groupTest is the test of one group, or of several groups in one cluster.
@@ -27,7 +29,7 @@ type groupTest struct {
 	groups  []journey.Group
 	group   journey.Group // the group that is being run
 	script  journey.Script
-	sentHow string // sentHow the judged requests were sent, such as "concurrently"
+	sentHow string // how the judged requests were sent, such as "concurrently"
 
 	// The other fields belong to the latest start of the service.
 	service      *service
@@ -93,8 +95,8 @@ func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Servi
 	if p.Number > 0 { // A repetition of an order gets other ports, because ports differ between real runs, too.
 		t.Host.Do(control.Request{Action: control.ShiftPorts, Number: p.Number})
 	}
-	// P.Control names the control run that is being made, if any. Its repetitions use another instance, so that a
-	// stored host name counts as random.
+	// p.Control names the control run that is being made, if any. In the control run oneInstance, repetitions use
+	// another instance than the first run, so that a stored host name counts as random.
 	if p.Control == oneInstance {
 		only = 1 + min(p.Number, 1)
 	}
@@ -106,7 +108,7 @@ func (t *groupTest) start(c *cluster.Cluster, p servicecheck.Plan) dbstate.Servi
 		t.fillRequests()
 	}
 	// The calls to stand-ins (fakes of external services) are not compared in a run with faults: after a fault, a
-	// correct service may have to repeat a call.
+	// correct service may have to repeat a call. The control run sentTwice repeats the request without any fault.
 	if g.Retries() && p.Control != sentTwice {
 		t.service.StandIns = nil
 	}
@@ -131,6 +133,7 @@ func (t *groupTest) requirePrepared(err error) {
 func (t *groupTest) send(responses []equivalence.Response) {
 	switch {
 	case ordering == journey.OneOrder:
+		// Mute keeps the statements that read the database's catalog out of reports.
 		t.Host.Do(control.Request{Action: control.Mute, Guest: &control.Guest{}})
 		t.Data.KeepSession()
 		t.Host.Do(control.Request{Action: control.SetCatalog, Catalog: t.Data.Catalog()})

@@ -129,10 +129,11 @@ func (r *groupRunner) runOrders() error {
 	return nil
 }
 
-// judge reads the data after an order, and compares it with the serial runs. With settles, the service has background
-// work, and judge first waits for the quiet period. Otherwise it waits only if that may explain a new difference,
-// because the user's tokens expire meanwhile. It never waits for that reason if the serial runs are made in this
-// cluster, since they do not wait either; if they miss background work, the host discards the group's results.
+// judge reads the data after an order, and compares it with the serial runs. If settles is true, the service has
+// background work, and judge first waits for the quiet period. Otherwise it waits only if background work may explain a
+// new difference, because waiting lets the user's tokens expire. It omits that second kind of wait if the serial runs
+// are made in this cluster, since they do not wait either. If those serial runs miss background work, the host discards
+// the group's results.
 func (r *groupRunner) judge(run equivalence.Run, settles bool) (control.Judgement, error) {
 	if !settles {
 		time.Sleep(servicecheck.ShortWait)

@@ -28,8 +28,8 @@ func observe(t *testing.T, spec journey.Spec, j journey.Journey) {
 	mark := func(m journey.Mark) (wrote bool) {
 		next := s.writeMark(files)
 		m.Wrote, latest, output = next != latest, next, s.firstInstance.Output()
-		m.Unseen = files.hasUnseenWrite
-		text, _ := json.Marshal(m) // Encoding plain values cannot fail.
+		m.Unseen = files.hasUnseenWrite // the SQLite file has changed without an observed writing statement
+		text, _ := json.Marshal(m)      // Encoding plain values cannot fail.
 		records.Mark.Send(j.Name, string(text))
 		return m.Wrote
 	}
@@ -88,7 +88,7 @@ func (s *service) sendDuringPause(step journey.Step, kind string, first, second 
 			u.sendInGroup(step, request, s.routes[0])
 			ended[i].Store(true)
 		}()
-		time.Sleep(journey.SettleTime / 2) // One worker of several may accept both connections if they arrive together.
+		time.Sleep(journey.SettleTime / 2) // Otherwise one of the service's workers might accept both connections.
 	}
 	switch {
 	case ended[0].Load():

@@ -33,6 +33,8 @@ func (t *groupTest) probe() {
 			decided[candidate.Name()] = fits || p.Accepted == candidate.Variant.Tries
 		}
 		text, _ := json.Marshal(p) // Encoding plain values cannot fail.
+		// Report the result to the search as a record. A Mark ends a period of the run, here the probe of one
+		// candidate.
 		records.Mark.Send(candidate.Name(), string(text))
 	}
 }

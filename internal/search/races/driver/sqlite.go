@@ -65,8 +65,8 @@ func (w *sqliteWatch) mark() string {
 	return w.sums
 }
 
-// report tells the command why the search could check nothing, or which files it does not compare.
-// atStart describes what the service has printed at its start.
+// report tells `windtunnel races` if the search can check nothing because the compared file is unusable, and which
+// other databases it does not compare. atStart describes what the service has printed at its start.
 func (w *sqliteWatch) report(t *testing.T, atStart string) {
 	found, _ := w.host.Send(control.Request{Action: control.FindSQLite, Node: w.service}) // empty before a start
 	for _, name := range found.Streams {

@@ -115,7 +115,7 @@ func (a action) mode() Mode {
 	case a&locksShared != 0:
 		return Share
 	case a&plainWrite != 0:
-		return Revise
+		return Revise // a write that changes only plain columns
 	case a&refers != 0:
 		return Refer
 	}

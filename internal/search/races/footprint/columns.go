@@ -26,8 +26,8 @@ func (c Catalog) defines(table string, use control.Use, word string) bool {
 	return slices.ContainsFunc(c[table], func(d definition) bool { return d.use == use && d.source.has(word) })
 }
 
-// isPlain reports whether a change of a column affects nothing else. In a table with IsCoupled, an update may change
-// columns that it does not name.
+// isPlain reports whether a change of a column affects nothing else. That is not so for a key, or in a table that has a
+// definition of the kind IsCoupled: there, an update may change columns that it does not name.
 func (c Catalog) isPlain(table, name string) bool {
 	return c.defines(table, control.HasColumns, name) && !c.defines(table, control.HasKey, name) &&
 		!slices.ContainsFunc(c[table], func(d definition) bool { return d.use == control.IsCoupled })
@@ -43,12 +43,13 @@ func (t tokens) at(i int) string {
 	return t[i]
 }
 
-// name returns the word by which the catalog knows a token, or nothing for a symbol.
+// name returns token i in the form in which the catalog stores names, or "" if the token is a symbol.
 func (t tokens) name(i int) string { return tokens(wordsOf(t.at(i))).at(0) }
 
 // plainUpdate recognizes "UPDATE table SET" with plain columns. Otherwise it returns no columns.
 func (c Catalog) plainUpdate(t tokens) (table string, columns words) {
 	set := slices.Index(t, "set")
+	// action is not 0 if the rest of the statement takes a lock or makes another change.
 	if t.at(0) != "update" || set != 2 && (set != 4 || t[2] != ".") || words(t).has("$", "@") ||
 		wordsOf(strings.Join(t[1:], " ")).action() != 0 {
 		return "", nil

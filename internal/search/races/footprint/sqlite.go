@@ -55,8 +55,8 @@ func (f Footprint) publishes() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(f)), func(m Mode) bool { return m&Publish != 0 })
 }
 
-// RunSQLite is like Run, for an effect that OfSQLite has returned. A commit may have to wait, or fail, so it touches
-// the locks at once.
+// RunSQLite is like Transaction.Run, for an effect that OfSQLite has returned. In SQLite a commit may have to wait, or
+// may fail, so the commit statement itself touches the locks of its transaction.
 func (t *Transaction) RunSQLite(e Effect) Footprint {
 	t.latest = e
 	return t.Run(e, dbwire.ReadCommitted)

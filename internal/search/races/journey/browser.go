@@ -8,8 +8,8 @@ import (
 )
 
 // A service may lock a session for a whole request, as PHP does. Requests with the same cookie then never overlap, but
-// the requests of a user with two devices do. So a group that needs cookies has a twin, whose second request comes from
-// a second browser. That browser has its own cookies, and repeats the steps that it needs.
+// the requests of a user with two devices do. So a group that needs cookies gets a variant, here called its twin, whose
+// second request comes from a second browser. That browser has its own cookies, and repeats the steps that it needs.
 
 // browserSuffix ends the ID of a step that the second browser sends.
 const browserSuffix = ":browser"
@@ -97,6 +97,7 @@ func (p Plan) Twins(selected Selector, works func(Group) bool) (twins, failed []
 
 // depthOf returns the lowest depth at which a step works from two browsers.
 func (p Plan) depthOf(step int, works func(Group) bool) depth {
+	// copies is a group that sends the step twice.
 	copies := p.journey.group(candidate{first: step, second: step}, p.footprints, p.episodes, 2)
 	var tried []string
 	for d := range beyondDepths {

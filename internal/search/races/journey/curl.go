@@ -24,7 +24,7 @@ func (s Script) Curl(title string, v Verdict) string {
 	w.writeGroup(s.Steps, scope, v.Symptom.isServerError())
 	fmt.Fprintf(w, "\nhas_symptom() { %s; }\n\nconclude() {\n  %s\n}\n%s",
 		v.Symptom.condition(), v.Symptom.conclusion(), curlRounds)
-	for _, step := range s.Reads {
+	for _, step := range s.Reads { // the steps that are sent after the group, to show the service's state
 		if request, err := scope.Fill(step); err == nil {
 			fmt.Fprintf(w, "curl %s -w ' %%{http_code}\\n'\n", w.arguments(step, request))
 		}

@@ -108,9 +108,10 @@ func hasValue(constants, value string) bool {
 }
 
 // appendDerivation adds what may be derived from copies, a group that sends one step twice, unless another step with
-// the same handler already has candidates.
+// the same handler already has candidates. all has the footprint of each step: what it reads and writes.
 func (j Journey) appendDerivation(known []Derivation, copies Group, all []footprint) []Derivation {
 	id := copies.Steps[0]
+	// Fields are named by their place in the request, as in "json/user/bio", "query/page" or "path/2".
 	f, fields := all[j.index(id)], j.Steps[j.index(id)].fields()
 	family := copies.Name()
 	s, d := suspect(f.statements), Derivation{Gaps: map[string]Gap{}, handler: f.handler}

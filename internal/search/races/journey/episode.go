@@ -27,6 +27,7 @@ func (j Journey) episodes(all []footprint) (found []episode) {
 		if name == nil || j.Steps[last].Request.Method != "DELETE" {
 			continue
 		}
+		// provider returns the earlier step that provides the placeholder's value, which here is the creation, or -1.
 		e := episode{j.provider(last, name[1]), last}
 		isNeeded := slices.ContainsFunc(all[last+1:], func(later footprint) bool {
 			for used := range later.uses {

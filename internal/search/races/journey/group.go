@@ -26,8 +26,8 @@ type Group struct {
 	Omits [][2]string `json:"omits,omitempty"`
 	// Aimed says that the second step is sent for the resource of the first step, and with its credentials.
 	Aimed bool `json:"aimed,omitempty"`
-	// Variant changes values in the requests of the steps whose IDs have a suffix. It is nil unless the group is
-	// derived, which means that it sends changed copies of a journey's step.
+	// Variant changes values in the requests of the steps that are derived from a journey's step. The ID of such a step
+	// is the original ID with a suffix. Variant is nil if the group sends no such changed copies.
 	Variant *Variant `json:"variant,omitempty"`
 	// Reads has steps that are sent after the group, because they may show the in-memory state of the service.
 	Reads []string `json:"reads,omitempty"`
@@ -61,7 +61,7 @@ func (g Group) Family() string {
 	return g.Name()
 }
 
-// Variable returns groups as an environment variable of the driver, NAME=VALUE.
+// Variable returns groups as an environment variable, NAME=VALUE, for the driver: the test that sends the requests.
 func Variable(groups ...Group) string {
 	text, _ := json.Marshal(groups) // Encoding plain values cannot fail.
 	return GroupVariable + "=" + string(text)

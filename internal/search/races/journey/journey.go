@@ -208,7 +208,8 @@ func (s Step) provides(placeholder string) bool {
 // for times.
 type Scope struct {
 	values map[string]load.Value
-	// Second has the values provided to the second browser, a separate session of the user; the latest last.
+	// second has the values that responses have provided to the second browser, which is a separate session of the same
+	// user. The latest value is last.
 	second    []load.Value
 	journey   string
 	shared    map[string]load.Value // shared has what journeys have provided, by "journey.name".

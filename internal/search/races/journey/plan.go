@@ -33,8 +33,8 @@ type Plan struct {
 	Groups []Group // Groups is ordered by the likelihood of a race, the likeliest first.
 	// Omitted has the names of the selected groups that exceed a bound, and so are not in Groups.
 	Omitted     []string
-	Writers     int // Writers is the number of steps that write.
-	Derivations []Derivation
+	Writers     int          // Writers is the number of steps that write.
+	Derivations []Derivation // for each step, the groups that would send it together with a varied copy of it
 	// Incidental has the tables that look like sessions or logs. Wrong data in them is often harmless.
 	Incidental []string
 
@@ -80,7 +80,7 @@ type candidate struct {
 	first, second int
 	likelihood    int
 	earlier       int  // earlier is the number of likelier candidates with the same routes.
-	aimed         bool // The second step is sent for the first step's resource; see Group.Aimed.
+	aimed         bool // the second step is redirected to the resource of the first step
 }
 
 // Plan returns the groups for the effects of the journey's steps: each writing step against itself, and each pair that

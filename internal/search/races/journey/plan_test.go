@@ -68,7 +68,7 @@ func TestPlan(t *testing.T) {
 		settings Settings
 		want     string // the groups in order; "a,b+c" sends a and b concurrently, and needs the step c first
 	}{
-		"other rows come last": {
+		"a pair that writes different rows comes last": {
 			steps: abcd[:2], effects: []Effect{effect("UPDATE x 1"), effect("UPDATE x 2")}, want: "a,a b,b a,b",
 		},
 		"write skew comes first": {
@@ -85,7 +85,7 @@ func TestPlan(t *testing.T) {
 			steps: withGet, effects: []Effect{effect("UPDATE x"), effect("SELECT x")},
 			settings: Settings{Responses: true, Idempotent: []string{"a"}}, want: "a:retry a,a a,b",
 		},
-		"a function may write anything": {
+		"a write that no statement shows may touch any table": {
 			steps: abcd[:2], effects: []Effect{{Wrote: true}, effect("UPDATE x")}, want: "b,b a,a a,b",
 		},
 		"an update that every step makes does not count as a write": {
@@ -109,7 +109,7 @@ func TestPlan(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c.settings.Copies = 2
+			c.settings.Copies = 2 // a step is sent twice at once, as in the group "a,a"
 			var got []string
 			for _, g := range journeysOf(t, c.steps...)[0].Plan(c.effects, c.settings, allGroups).Groups {
 				got = append(got, strings.Join(append([]string{g.Name()}, g.Needs...), "+"))
@@ -325,7 +325,7 @@ func TestPlanOfAJourneyThroughForms(t *testing.T) {
 		effect("INSERT mails"), effect("INSERT users"), login, effect(seen), effect(seen),
 		effect(seen, "INSERT tasks"), effect(seen, "SELECT tasks"), effect(seen, "UPDATE tasks"),
 	}, Settings{Copies: 2}, allGroups)
-	require.Equal(t, 4, plan.Writers, "a page that notes a visit does not write")
+	require.Equal(t, 4, plan.Writers, "a page that only records a visit does not count as a writer")
 	require.False(t, slices.ContainsFunc(plan.Groups, plan.IsLowPriority), "the query distinguishes the routes")
 	needs := map[string][]string{}
 	for _, g := range plan.Groups {

@@ -22,7 +22,7 @@ const (
 type Probe struct {
 	Candidate Group
 	Accepted  int  // how many times in a row the service has accepted the variant of a derived group
-	Works     bool // the step has the same effect from each of two browsers; see Plan.Twins
+	Works     bool // the step has the same effect when it is sent from each of two browsers; see Plan.Twins
 	// NeedsFirst says that the second request of a pair can be prepared only after the first one.
 	NeedsFirst bool
 }
@@ -30,9 +30,10 @@ type Probe struct {
 // maxProbedPairs bounds the pairs of one run, because they are passed in an environment variable.
 const maxProbedPairs = 50
 
-// WithoutDependent returns the groups without the pairs whose second request needs a value of the first, although no
-// placeholder says so: its ID comes from a list that has no element until the first request adds one. To find these
-// pairs, it calls probe with selected pairs that have the same first step.
+// WithoutDependent returns the plan's groups, except the pairs of requests in which the second request needs a value
+// from the first, although no placeholder says so. For example, the second request takes an ID from a list that is
+// empty until the first request adds an element. To find these pairs, WithoutDependent calls probe with selected pairs
+// that have the same first step.
 func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) []Group {
 	var names []string
 	for _, g := range p.Groups {
@@ -49,7 +50,8 @@ func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) [
 	isDependent := map[string]bool{}
 	for _, pairs := range suspects {
 		if !slices.ContainsFunc(pairs, func(g Group) bool { return !p.IsLowPriority(g) }) {
-			continue // Late pairs are searched last and may get no time, so they are not worth a start of the service.
+			// Low-priority pairs are searched last and may get no time, so they are not worth a start of the service.
+			continue
 		}
 		for chunk := range slices.Chunk(pairs, maxProbedPairs) {
 			for _, result := range probe(chunk) {
@@ -60,8 +62,8 @@ func (p Plan) WithoutDependent(selected Selector, probe func([]Group) []Probe) [
 	return slices.DeleteFunc(slices.Clone(p.Groups), func(g Group) bool { return isDependent[g.Name()] })
 }
 
-// mayList reports whether one of the steps ids provides a value, and may read a row that was inserted by the step at
-// the index earlier.
+// mayList reports whether one of the steps named by ids provides a value, and may read a row that the step at the index
+// earlier has inserted. A step's footprint describes what it reads and writes in the databases.
 func (p Plan) mayList(earlier int, ids []string) bool {
 	a := p.footprints[earlier].ofAnyRows()
 	return slices.ContainsFunc(ids, func(id string) bool {

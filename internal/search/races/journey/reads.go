@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// This file selects Group.Reads: the steps whose responses may show the service's in-memory state. Responses that come
-// from the databases add nothing, because the tables are compared directly.
+// This file selects Group.Reads, the steps that a group of requests uses to look at the service's in-memory state,
+// because their responses may show it. Responses that come from the databases add nothing, because the tables are
+// compared directly.
 
 // IsRepeatableGet reports whether a step can be sent again at any time: it is a GET whose response provides no value,
 // such as a token, to later steps.

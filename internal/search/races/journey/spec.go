@@ -29,7 +29,8 @@ const (
 	Unordered  Ordering = ""     // Random delays decide the order.
 	OneOrder   Ordering = "one"  // The host decides, and runs one order.
 	ManyOrders Ordering = "many" // The host decides, and runs many orders from the same data.
-	// ManyGroups is ManyOrders for one group after another. The serial runs take place in the same cluster.
+	// ManyGroups is like ManyOrders, but runs several groups, one after another. The runs in which a group's requests
+	// are sent one by one, for comparison, take place in the same cluster.
 	ManyGroups Ordering = "groups"
 	// RandomGroups is ManyGroups with random delays in place of orders.
 	RandomGroups Ordering = "random"
@@ -40,7 +41,7 @@ const (
 
 // Spec has what the tests of the driver share.
 type Spec struct {
-	Settings Settings
+	Settings Settings // the arguments of windtunnel races that decide what a group does
 	Servers  []Server
 	Journeys Journeys
 	Env      []string // Env has the variables of the flags. Only Go programs inherit any others.
@@ -54,7 +55,8 @@ type Server struct {
 	File string   // File is the path of SQLite's file. It is empty if the user has named no database.
 }
 
-// NoDatabase is the name of a records.Unjudged by which the driver says that --with names no database of the service.
+// NoDatabase is the name of the record (a records.Unjudged) by which the driver reports that it cannot judge a run,
+// because the flag --with names no database that the service uses.
 const NoDatabase = "(database)"
 
 // NameADatabase is the text of the record NoDatabase if the service has opened no file of SQLite.
@@ -103,8 +105,9 @@ func CutRepetitions(all []Mark, statements []dbwire.Statement) (marks []Mark, _ 
 	return marks, statements, again
 }
 
-// The driver pauses the database and sends two requests, to find out whether the service handles them concurrently.
-// These are the texts of the records.Resumed that ends the pause. "Guest" here means a visitor who is not logged in.
+// The driver pauses the database and sends two requests, to find out whether the service handles them concurrently. It
+// reports how it has done so in the record that ends the pause (a records.Resumed), with one of these texts. "Guest"
+// here means a visitor who is not logged in.
 const (
 	SameSession       = ""               // Both requests have had the user's cookies.
 	WithAnonymous     = "guest"          // The second request has had no cookies.

@@ -16,7 +16,8 @@ func TestOnlyLateWritesOfIgnoredTablesAreIgnoredWork(t *testing.T) {
 	insert := func(at time.Duration, table string) dbwire.Statement {
 		return dbwire.Statement{At: at, Text: "INSERT INTO " + table, Access: dbwire.Access{Written: []string{table}}}
 	}
-	// The marks end the service's start, an idle period, the journeys that run first, and the only step.
+	// A Mark is the end of a period. These four end the service's start, an idle period, the journeys that must run
+	// first, and this journey's only step.
 	marks := []Mark{{}, {}, {}, {At: responded + SettleTime}}
 	statements := []dbwire.Statement{
 		insert(late, "audit_log"), insert(late, "stock"), insert(responded, "audit_keys"), insert(late, "audit_keys"),

@@ -30,6 +30,7 @@ func (h *histories) add(steps []Step, requests int) {
 	for request, own := range *h {
 		var labels []string
 		for _, step := range steps {
+			// A step with ClockLabel only lets the request read the time, and has no statement.
 			if step.Request == request && step.Label != "" && step.Label != ClockLabel {
 				labels = append(labels, step.Label)
 				own.footprints[step.Label] = own.footprints[step.Label].Plus(step.Footprint.Named())

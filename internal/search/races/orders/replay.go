@@ -19,7 +19,8 @@ func enabling() choice.Choice {
 	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order"), Alternatives: 2}
 }
 
-// clock returns the choice that says whether an order has steps with the ClockLabel.
+// clock returns the choice that says whether a request's reading of the clock is a step of the order. Such a step has
+// the label ClockLabel.
 func clock() choice.Choice {
 	return choice.Choice{Kind: choice.Config, Stream: choice.NewStream(choice.Config, "order/clock"), Alternatives: 2}
 }
@@ -73,8 +74,8 @@ func choicesOf(steps []Step) map[string]int {
 	return choices
 }
 
-// Replay returns the director for the order that a chooser has recorded. It is nil if there is none: a random run is
-// never ordered.
+// Replay returns a Director (which decides the orders that a cluster runs) for the order that a chooser has recorded.
+// It returns nil if the chooser has no recorded order, as in a random run.
 func Replay(chooser choice.Chooser) Director {
 	if schedule, _, _ := choice.ScheduleOf(chooser); !IsOrder(schedule.Answers) || chooser.Choose(enabling()) == 0 {
 		return nil

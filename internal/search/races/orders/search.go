@@ -21,7 +21,8 @@ const (
 	maxSuspects = 8       // A further suspect stops the search.
 )
 
-// Search is the Director that runs all orders of a group, in one cluster after another.
+// Search runs all orders of a group, in one cluster after another. It implements Director, the interface that decides
+// which orders a cluster runs.
 //
 // The data is restored between the orders, but not the memory of the service. So in each cluster the group begins and
 // ends with a serial order; these two orders are the cluster's controls. Both must leave the same data as the group's
@@ -42,14 +43,14 @@ type Search struct {
 	SharesData bool     // two of the requests have had conflicting statements
 
 	tree           *tree // nil until the first order, in which the requests take turns, has run
-	bound          Bound // why some orders may not be run; empty if no reason is known
+	bound          Bound // the reason why the search may miss some orders; empty if no reason is known
 	stopped        bool
 	runs, restarts int
 	touched        footprint.Footprint // what all requests have touched so far
 	histories      histories           // detects effects of the service's memory
 	deferred       []string            // the labels of the statements whose commits are separate steps
 	clock          bool                // the requests share data and store times, so clock reads are ordered
-	undeferrable   bool                // another request may come between an Undeferrable statement and its commit
+	undeferrable   bool                // another request may run before a commit that cannot be a separate step
 	differing      int                 // the number of orders in which only responses differ
 	noisy          bool                // responses differ in a control, too
 	unambiguous    bool                // in some order, it was clear which writes belong to the requests

@@ -183,6 +183,8 @@ func TestOnlyCommitsThatMayMatterAreDeferredAndStored(t *testing.T) {
 	require.True(t, replay.Defers("insert a"))
 }
 
+// The commit of an Undeferrable write cannot be made a step of its own. If another request writes the same table, the
+// search may miss orders, and gives Autocommit as the reason.
 func TestAnUndeferrableCommitMarksTheSearchIncompleteButDoesNotStopIt(t *testing.T) {
 	for other, want := range map[string]Bound{"AAAA": Autocommit, "aaaa": ""} {
 		s := exhaust(2, 100, func(pick Picker) (Trace, control.Judgement) {

@@ -25,7 +25,7 @@ type Step struct {
 	Footprint footprint.Footprint // the data that the statement reads and writes
 	After     []int               // the indexes of steps that have unblocked the request
 	// Caveat is a reason to doubt that all orders are found. It becomes the Bound of the search if the step conflicts
-	// with a step of another request. The caveat Timed does so only if both requests have it.
+	// with a step of another request. The caveat Timed becomes the Bound only if both requests have that caveat.
 	Caveat Bound
 	Commit Commit
 }

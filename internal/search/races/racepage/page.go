@@ -71,7 +71,7 @@ func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
 			p.Requests[i].Response = v.Responses[i].Text
 		}
 	}
-	statements := f.Statements.OfRequests
+	statements := f.Statements.OfRequests // all statements of a run with concurrent requests, ordered by time
 	if statements == nil {
 		statements = f.Statements.Shown
 	}

@@ -39,7 +39,8 @@ type conn struct {
 	removed   uint64              // bytes that translate has removed, which the server still waits to see acknowledged
 }
 
-// defaultIsolation stands for the level in the catalog, which is read after the service has connected.
+// defaultIsolation is a placeholder for the database's default isolation level, which is read only after the service
+// has connected.
 const defaultIsolation = "default"
 
 var requestLine = regexp.MustCompile(`^([A-Z]+) \S+ HTTP/1`)
@@ -74,6 +75,8 @@ func (q *Sequencer) Take(p nodes.Packet, send func(network.Frame)) {
 	case p.Kind == shm.FrameData && c.isSQLite() && c.awaited != nil: // the result of the awaited statement
 		c.observedLog(p.At).Request(c.id, "", p.Data, time.Duration(p.At))
 	case p.Kind == shm.FrameData:
+		// The sequencer is ordering while it runs one order, that is, one interleaving of the statements of concurrent
+		// requests. An order is a list of steps, in each of which one request continues.
 		wasIdle, isStepEmpty := c.exchange == nil, q.isOrdering() && q.order.step().Footprint == nil
 		c.noteRequest(p.Frame)
 		if wasIdle && c.exchange != nil {
@@ -114,6 +117,8 @@ func (c *conn) observedLog(at int64) *dbwire.Log {
 }
 
 func (c *conn) noteRequest(f network.Frame) {
+	// A new request comes before the previous exchange has ended. The second argument of abandon says why the search
+	// may then miss some orders.
 	if x := c.exchange; x != nil && x.step < len(c.seq.order.Steps)-1 {
 		c.seq.order.abandon(x, orders.Multiplexed, f.At)
 	} else if x != nil && x.rest != nil {
@@ -126,7 +131,8 @@ func (c *conn) noteRequest(f network.Frame) {
 		if standin.IsSafe(string(line[1])) {
 			mode = footprint.Read
 		}
-		// A late statement comes between two orders. lateMayRace records that the order of such statements may matter.
+		// A late statement is one that comes between two orders, and lateMayRace records that the order of such
+		// statements may matter. It cannot matter while requests are sent one by one (isSerial).
 		c.seq.lateMayRace = c.seq.lateMayRace || !c.seq.isOrdering() && !c.seq.isSerial
 		c.addFootprint(string(line[1]), footprint.Footprint{c.server: mode}, f.At)
 	}

@@ -27,7 +27,7 @@ func (c *conn) sendFirstPart(f network.Frame, send func(network.Frame), isOnlySt
 	// the data that it reads and writes, and its Caveat is a reason to doubt that all orders are found.
 	step, whole := o.step(), *o.step()
 	step.Label, step.Footprint, step.Caveat = orders.ClockLabel, footprint.Clock(), ""
-	x.replied = true
+	x.replied = true // nothing was sent, so this step waits for no reply
 	x.rest = func(at int64, step *orders.Step) {
 		step.Label, step.Footprint, step.Caveat, f.At = whole.Label, whole.Footprint, whole.Caveat, at
 		send(c.deferCommit(f, send, step))

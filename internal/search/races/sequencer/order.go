@@ -56,7 +56,7 @@ type request struct {
 	began     bool   // whether the request has sent a statement
 	responded bool
 	exchanges []*exchange
-	after     []int          // see orders.Step
+	after     []int          // the indexes of the steps that have unblocked the request
 	repeated  map[string]int // how often it has sent each statement; see maxPolls
 	polling   bool           // it has repeated a statement too often, so other requests go first
 }
@@ -68,7 +68,7 @@ type exchange struct {
 	step        int
 	delayed     int64 // how long the exchange has waited for steps
 	footprint   footprint.Footprint
-	writes      bool                              // the exchange writes or locks; false for a deferrable commit
+	writes      bool                              // it writes or locks; false if its commit is a separate step
 	autocommits bool                              // whether the exchange is a write outside of a transaction
 	rest        func(at int64, step *orders.Step) // sends the next part of a divided statement; see conn.sendFirstPart
 	replied     bool                              // whether the server has finished the exchange
@@ -124,7 +124,7 @@ func newOrder(clock *eventqueue.Queue, pick orders.Picker, requests int) *order 
 
 func (o *order) step() *orders.Step { return &o.Steps[len(o.Steps)-1] }
 
-// noteIncomplete records a reason why some orders may not be run, unless a reason is already recorded.
+// noteIncomplete records b, a reason why some orders may not be run, unless a reason is already recorded.
 func (o *order) noteIncomplete(b orders.Bound) { o.Bound = cmp.Or(o.Bound, b) }
 
 // touch adds f, the data that a statement reads or writes, to the footprint of the latest step.

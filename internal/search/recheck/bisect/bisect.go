@@ -27,9 +27,9 @@ const (
 
 // Bisection looks for the commit that introduced a failure, in the repository of the working directory.
 type Bisection struct {
-	Plan
+	Plan                // how each commit is tested
 	Good, Bad string    // commits, in any form that git accepts
-	Step      []string  // the command that calls Step, without its arguments FOLDER SEARCH
+	Step      []string  // the command that runs the function Step, without its arguments FOLDER SEARCH
 	Progress  io.Writer // gets a line for each search of a commit
 
 	folder string // has the plan and the work tree
@@ -42,7 +42,7 @@ type Result struct {
 	Found   int      // searches of the commit that had the failure
 	Clean   int      // searches of a parent, none of which had the failure; the fewest of any parent
 	// Caveats are the doubts, such as other failures or skipped tests, that apply to the searches of the parents but
-	// not of the commit. If there are any, the commit may only have changed how the bug shows.
+	// not to the searches of the commit. If there are any, the commit may only have changed how the bug shows.
 	Caveats recheck.Caveats
 	// EditsTests reports that the commit changes test files that may belong to the failure.
 	EditsTests bool

@@ -23,8 +23,8 @@ const (
 
 // Plan says how each commit is tested.
 type Plan struct {
-	recheck.Question
-	Prefix string // the working directory within the work tree; Run sets it
+	recheck.Question        // which failure to look for, and how
+	Prefix           string // the working directory within the work tree; Run sets it
 }
 
 // verdict is the exit code of a step, as git bisect run reads it.

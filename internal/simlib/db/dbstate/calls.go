@@ -32,7 +32,7 @@ func (r *Reader) readCalls(state *equivalence.State) {
 		state.Tables[s.Node+standin.TableSuffix] = table
 		if len(table.Rows) > 0 && !slices.Contains(r.called, s.Node) {
 			r.called = append(r.called, s.Node)
-			records.Compared.Send(s.Node, "")
+			records.Compared.Send(s.Node, "") // reports that there were calls to compare
 		}
 		if !complete || reply.Absent { // Absent: the stand-in has received more bytes than the host keeps
 			records.Uncompared.Send(s.Node, "")

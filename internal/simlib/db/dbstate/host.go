@@ -19,7 +19,7 @@ type Host struct {
 	T testing.TB
 
 	faulted     bool
-	idleSession *session // the Reader's session between two reads; nil after a fault
+	idleSession *session // the database session that is kept open between two reads of the tables; nil after a fault
 }
 
 // Do asks for an action, and waits until it has taken effect. An error ends the test.

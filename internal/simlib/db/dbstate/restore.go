@@ -96,8 +96,8 @@ func (r *Reader) saveParts(parts []savedPart) (restore func() error) {
 	return d.restore
 }
 
-// readChecksums returns the checksums of all parts, or nil after an error. Before it reads them, it runs the SQL in the
-// parameter first, each statement of which must end with a semicolon.
+// readChecksums returns the checksums of all parts, or nil after an error. first is SQL to run before they are read.
+// Each of its statements must end with a semicolon.
 func (d *savedParts) readChecksums(first string) (checksums [][]string) {
 	var sql strings.Builder
 	for _, p := range d.parts {

@@ -159,7 +159,7 @@ func whyNoWait(earlier []*Statement, failed *Statement) AnomalyKind {
 	for _, s := range earlier {
 		switch verb := sqltext.Verb(s.Text); {
 		case s.Failed:
-		case s.Text == FileLock, verb == "begin", verb == "savepoint":
+		case s.Text == FileLock, verb == "begin", verb == "savepoint": // FileLock: the write lock was taken.
 			inBlock = true
 		case verb == "commit", verb == "end", verb == "rollback" && !slices.Contains(s.Names, "to"):
 			inBlock, hasCursor, hasWritten = false, true, false
@@ -176,7 +176,7 @@ func whyNoWait(earlier []*Statement, failed *Statement) AnomalyKind {
 		return OpenCursor
 	case hasRead:
 		return LockUpgrade
-	case verb == "pragma", isScript, failed.Shared: // Shared: it runs within another sender's transaction.
+	case verb == "pragma", isScript, failed.Shared: // Shared: it runs in another goroutine's transaction.
 		return ""
 	}
 	return NoBusyTimeout

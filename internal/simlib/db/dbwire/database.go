@@ -1,4 +1,5 @@
-// Package dbwire has what the packages of all databases share. Each of those describes itself by a Database.
+// Package dbwire has the code that the packages for the individual databases share. Each of those packages describes
+// its database by a Database value.
 //
 // A Log turns the traffic of a server into transactions with readable statements, and FindAnomalies looks for known
 // patterns among them. A Session is a minimal client for migrations and checks: a full driver would become a dependency
@@ -33,7 +34,8 @@ type Database struct {
 	NewTracker func() Tracker // nil if each reply belongs to the latest request
 	// DeferCommit splits an autocommit statement into its execution and its commit. It is nil if the protocol cannot.
 	DeferCommit func(request []byte) (_ Deferred, ok bool)
-	// ConflictCodes has the bytes that begin the SQLSTATE of the classes 23 and 40 in an error.
+	// ConflictCodes has the byte sequences by which an error reply shows the SQLSTATE class 23 (a violated constraint)
+	// or 40 (a deadlock or a serialization failure).
 	ConflictCodes []string
 
 	SQL           bool // The server has tables, logins and migrations, not keys and a password.

@@ -7,7 +7,7 @@ import "slices"
 func RacingPair(all []*Transaction, a Anomaly, words []string) (pair []*Statement) {
 	var highest []bool // the reasons of the best pair so far, the most important first
 	for i, t := range all {
-		for _, other := range Near(all, i) {
+		for _, other := range Near(all, i) { // the transactions shortly before and after t on the same server
 			if t.Request == other.Request || t.Request == 0 {
 				continue
 			}
@@ -16,6 +16,7 @@ func RacingPair(all []*Transaction, a Anomaly, words []string) (pair []*Statemen
 			continues := slices.ContainsFunc(all, func(later *Transaction) bool {
 				return later.Request == t.Request && later.Last().Done > other.Last().Done
 			})
+			// anyPair passes each statement s of t with each statement w of other, until the function returns true.
 			anyPair(t, other, func(s, w *Statement) bool {
 				deadlocks := s.Cause == Deadlocked && w.At <= s.Done && s.Done <= w.Done
 				misses := other.Committed && s.dependsOn(w) && t.snapshotTime(s) < other.Last().Done

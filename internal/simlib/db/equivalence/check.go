@@ -37,7 +37,8 @@ type Verdict struct {
 	// SerialResponses has the responses of each order that was tried, for NoSerialOrder.
 	SerialResponses [][]Response
 	Tables          []string // Tables is set for Restless and SkippedRows.
-	// Uncompared says that an Equivalent run has checked no write: the requests change only these random columns.
+	// Uncompared is set if an Equivalent run has checked no write, because the requests change only columns with random
+	// values. It lists these columns.
 	Uncompared []string
 	// Throttled says that an Equivalent run has checked nothing, because the service's rate limiter has let in at most
 	// one request. That is no reason to end a search: in another run, a race may let two requests pass the limit.

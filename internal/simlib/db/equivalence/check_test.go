@@ -69,7 +69,7 @@ func TestValuesAreComparedByTheirOrigin(t *testing.T) {
 			"table t (name = k): value has the old value " + d + " here, but a new one there",
 		},
 		"an empty token": {"", "k|" + a, "k|" + b, "k|", `table t (name = k): value is "" here, but ` + a + " there"},
-		"one token for two": {
+		"two rows with the same token": {
 			"", "j|" + a + "; k|" + b, "j|" + c + "; k|" + d, "j|" + c + "; k|" + c,
 			"table t (name = k): value is " + c +
 				" here, which does not stand for the same thing as " + b + " does there",
@@ -198,18 +198,18 @@ func TestVerdictsOnFailedRequests(t *testing.T) {
 		second              Response // the response to its second request
 		concurrent, retried Finding  // the findings of Check.Concurrent and Check.Retried
 	}{
-		"both work":                   {works, "n|2", ok, Equivalent, Equivalent},
-		"a lost update":               {works, "n|1", ok, NoSerialOrder, NoSerialOrder},
-		"no response, no effect":      {works, "n|1", refused, Equivalent, NoRecovery},
-		"no response, with effect":    {works, "n|2", refused, Equivalent, NoRecovery},
-		"declined, no effect":         {works, "n|1", declined, Equivalent, NoSerialOrder},
-		"declined, with effect":       {works, "n|2", declined, NoSerialOrder, Equivalent},
-		"declined as in an order":     {secondInOrder(declined), "n|1", declined, Equivalent, Equivalent},
-		"not declined as in an order": {secondInOrder(declined), "n|2", ok, NoSerialOrder, NoSerialOrder},
-		"an error of no order":        {works, "n|1", errored, ServerError, NoRecovery},
-		"an error of an order":        {secondInOrder(errored), "n|1", errored, Equivalent, NeverWorks},
-		"a wrong port":                {secondRequest(refused), "n|1", refused, NeverWorks, NeverWorks},
-		"a missing token":             {secondRequest(unauthorized), "n|1", unauthorized, NeverWorks, NeverWorks},
+		"both work":                {works, "n|2", ok, Equivalent, Equivalent},
+		"a lost update":            {works, "n|1", ok, NoSerialOrder, NoSerialOrder},
+		"no response, no effect":   {works, "n|1", refused, Equivalent, NoRecovery},
+		"no response, with effect": {works, "n|2", refused, Equivalent, NoRecovery},
+		"declined, no effect":      {works, "n|1", declined, Equivalent, NoSerialOrder},
+		"declined, with effect":    {works, "n|2", declined, NoSerialOrder, Equivalent},
+		"declined, also serially":  {secondInOrder(declined), "n|1", declined, Equivalent, Equivalent},
+		"declined only serially":   {secondInOrder(declined), "n|2", ok, NoSerialOrder, NoSerialOrder},
+		"500 in no serial run":     {works, "n|1", errored, ServerError, NoRecovery},
+		"500 also in a serial run": {secondInOrder(errored), "n|1", errored, Equivalent, NeverWorks},
+		"a wrong port":             {secondRequest(refused), "n|1", refused, NeverWorks, NeverWorks},
+		"a missing token":          {secondRequest(unauthorized), "n|1", unauthorized, NeverWorks, NeverWorks},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run := runOf(0, "n|0", test.after, ok, test.second)
@@ -243,9 +243,9 @@ func TestWhatCannotBeCheckedIsNoPassAndNoRace(t *testing.T) {
 		serial []Run // returned in turn
 		want   Finding
 	}{
-		"no effect":    {runOf(0, "n|0", "n|0", ok), []Run{runOf(0, "n|0", "n|0", ok)}, NoEffect},
-		"restless":     {restless, []Run{runOf(0, "n|0", "n|2", ok)}, Restless},
-		"an equal end": {runOf(0, "n|1", "n|2", ok), []Run{runOf(0, "n|0", "n|2", ok)}, UnequalStarts},
+		"no effect":      {runOf(0, "n|0", "n|0", ok), []Run{runOf(0, "n|0", "n|0", ok)}, NoEffect},
+		"restless":       {restless, []Run{runOf(0, "n|0", "n|2", ok)}, Restless},
+		"unequal starts": {runOf(0, "n|1", "n|2", ok), []Run{runOf(0, "n|0", "n|2", ok)}, UnequalStarts},
 		"a random start": {
 			runOf(0, "n|1", "n|2", ok),
 			[]Run{runOf(0, "n|3", "n|5", ok), runOf(0, "n|6", "n|8", ok)}, UnequalStarts,
@@ -340,7 +340,7 @@ func TestRequestsThatARateLimiterKeepsApartAreThrottled(t *testing.T) {
 		"a rate limiter with 503":      {busy, busy, "n|1", Equivalent, true},
 		"optimistic locking":           {ok, declined, "n|1", Equivalent, false},
 		"an idempotency key":           {declined, declined, "n|1", Equivalent, false},
-		"a quota that both have got":   {limited, ok, "n|2", NoSerialOrder, false},
+		"both pass a quota of one":     {limited, ok, "n|2", NoSerialOrder, false},
 		"a 429 that has had an effect": {ok, limited, "n|2", NoSerialOrder, false},
 	} {
 		check := Check{Requests: []string{"a", "b"}, VerifyRequests: true}

@@ -25,7 +25,7 @@ type Comparison struct {
 	renamedIDs  []Difference // renamedIDs has the IDs of the starting state that the two runs give to different rows.
 
 	hasCloseTimes bool                 // The runs may be Different only because of stored times that are seconds apart.
-	tolerated     map[string]Tolerance // for Equal: see Check.ToleratedTimes
+	tolerated     map[string]Tolerance // for Equal: the differences between stored times that were accepted
 }
 
 // Compare compares a run with the reference, which is a serial run. A request without a definite response in the run

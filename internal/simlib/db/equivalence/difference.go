@@ -51,6 +51,8 @@ func EditDifferences(all []Mismatch, edit func(*Difference)) []Mismatch {
 // Rows has the whole rows of a Difference. The cells of a row that one side lacks are nil.
 type Rows struct{ Columns, Actual, Expected []string }
 
+// rows returns the cells of two versions of a row. A section is one table or one response, and a node is a row or a
+// part of a row.
 func (s *section) rows(actual, expected *node) (rows Rows) {
 	cells := func(row *node) (texts []string) {
 		for i := 0; row != nil && s.table != "" && i < len(row.children); i++ {
@@ -65,7 +67,8 @@ func (s *section) rows(actual, expected *node) (rows Rows) {
 	return rows
 }
 
-// describe returns the differences between the rows that a pairing has left without a partner.
+// describe returns the differences between the rows that a pairing has left without a partner. A pairing assigns the
+// run's rows to the reference's rows.
 func (m *matcher) describe(p *pairing) (differences []Difference) {
 	expected, actual := p.unpaired()
 	expected = expected[:min(len(expected), maxUnpaired)]
@@ -162,6 +165,7 @@ func (m *matcher) describeNode(expected, actual *node, path string) (differences
 		return nil
 	}
 	m.undo(bound)
+	// The children of a list are compared in order, and the children of a bag in any order.
 	if expected.sameShape(actual) && (expected.shape == bag || expected.shape == list && expected.sameFields(actual)) {
 		partners := align(expected.children, actual.children)
 		for i, child := range expected.children {
@@ -174,6 +178,7 @@ func (m *matcher) describeNode(expected, actual *node, path string) (differences
 	if differences != nil {
 		return differences
 	}
+	// If the values match without the renaming of IDs that was built so far, the ID refers to something else.
 	kind, alone := OtherValue, *m
 	alone.renaming = renaming{forward: map[name]name{}, backward: map[name]name{}}
 	if alone.matchNode(expected, actual) {

@@ -10,13 +10,13 @@ import (
 // Most responses that differ from every serial order are harmless, as when two deletions both succeed. This file finds
 // an exception: a secret that each serial order hands out once, and that two responses contain.
 
-// Client is what the sender of the requests knows.
+// Client is what the sender of the requests knows, and what its concurrent requests are for.
 type Client struct {
 	Sent, Received []string // the bodies of its earlier requests and responses
 	Requests       []string // the URLs and the bodies of the concurrent requests that are being checked
-	OnlyReads      bool     // These requests have safe methods, so their purpose is the response.
+	OnlyReads      bool     // The concurrent requests have safe methods, such as GET.
 	Headers        []string // the Response.Header of its earlier responses
-	LogsIn         bool     // Their names suggest that their purpose is to get a credential, as in "login".
+	LogsIn         bool     // The requests' names, such as "login", suggest that they fetch a credential.
 }
 
 // sentPlace is the source that is reported for a secret that the client has sent, and that the service does not store

@@ -15,8 +15,8 @@ func TestOnlyASecretThatSerialOrdersHandOutOnceIsDisclosedTwice(t *testing.T) {
 		// before and after are the row of the table t, as "key|value", before and after the run. column names the
 		// value's column.
 		before, after, column string
-		client                Client
-		always                bool // Serial orders show it twice, too.
+		client                Client // what the sender has sent and received before, and what it requests now
+		always                bool   // Serial orders show it twice, too.
 		// want is the reported source of the secret, such as "table.column". It is empty if nothing is reported.
 		want string
 	}{
@@ -24,13 +24,13 @@ func TestOnlyASecretThatSerialOrdersHandOutOnceIsDisclosedTwice(t *testing.T) {
 		"an erased cell":     {before: "a|swordfish", after: "a|NULL", want: "t."},
 		"encrypted text":     {before: "a|Zk39aQ", client: Client{Sent: known}, want: sentPlace},
 		"a key that stays":   {before: "new|swordfish", after: "seen|swordfish", column: "api_key", want: "t.api_key"},
-		"known, but read":    {before: "a|swordfish", client: Client{Received: known, OnlyReads: true}, want: "t."},
+		"known, read by GET": {before: "a|swordfish", client: Client{Received: known, OnlyReads: true}, want: "t."},
 		"an echo of the row": {before: "a|swordfish", client: Client{Received: known}},
 		"an echo of the URL": {before: "a|swordfish", client: Client{Requests: []string{"/swordfish"}}},
 		"a title that stays": {before: "new|swordfish", after: "seen|swordfish"},
 		"a previous state":   {before: "a|swordfish", after: "a|tuna"},
 		"a constant message": {before: "a|other text"},
-		"two allowed views":  {before: "a|swordfish", always: true},
+		"always shown twice": {before: "a|swordfish", always: true},
 	} {
 		run := func() Run {
 			r := runOf(0, test.before, test.after, shown, shown)

@@ -42,8 +42,8 @@ func growth(from, to string) (_ int64, ok bool) {
 }
 
 // learnSeconds marks the number p as an elapsed or a remaining duration if it has grown or shrunk in a Slow repetition.
-// text is its value in that repetition. It changes only a pattern with the origin computed, which has had to match
-// exactly so far.
+// text is its value in that repetition. A pattern is an expected value, and its origin says how the value may vary
+// between runs. learnSeconds changes only the origin computed, which requires an exact match.
 func (l *learner) learnSeconds(p *pattern, text string) {
 	switch by, ok := growth(p.text, text); {
 	case !ok, p.origin != computed, l.followsClock(p.text, text):

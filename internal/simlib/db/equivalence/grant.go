@@ -73,7 +73,7 @@ func (r Run) redirectsElsewhere(other Run) bool {
 
 // grantCounter counts the responses that grant something.
 type grantCounter struct {
-	Client
+	Client  // what the sender of the requests has sent and received
 	finder  credentialFinder
 	ignored []string // the sources whose credentials do not count
 }

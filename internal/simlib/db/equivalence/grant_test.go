@@ -52,7 +52,7 @@ func TestASecondSuccessIsAFindingOnlyIfItGetsADistinctCredential(t *testing.T) {
 		"a renewed cookie": {first: session, second: "404", earlier: session},
 		"a guest's cookie": {first: session, second: "404|Set-Cookie: session=NEW"},
 		"two logins":       {first: session, second: session, logsIn: true},
-		"a signed second":  {first: signed, second: signed, concurrent: session, logsIn: true},
+		"a signed time":    {first: signed, second: signed, concurrent: session, logsIn: true},
 		"no refusal":       {first: session, second: "200"},
 		"a rate limiter":   {first: session, second: "429", logsIn: true},
 	} {

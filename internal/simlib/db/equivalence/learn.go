@@ -35,12 +35,12 @@ func (l *learner) learnUnordered(expected, actual []*node) {
 
 func (l *learner) learnNode(n, other *node) {
 	switch {
-	case n.unstable:
+	case n.unstable: // serial runs differ even in the shape of this node, so anything matches it
 	case !n.sameShape(other):
 		n.unstable, l.unexplained = l.kind == Plain, true
 	case n.shape == leaf:
 		l.learnText(n.leafPattern(), other.text)
-	case n.shape == bag:
+	case n.shape == bag: // the children of a bag have no order
 		l.learnUnordered(n.children, other.children)
 	default:
 		for i, child := range n.children {
@@ -92,7 +92,8 @@ func (l *learner) learnFrame(p *pattern, own, others []string, text string) {
 	l.learnWord(p.parts[0], text[len(prefix):len(text)-len(suffix)])
 }
 
-// learnWord sets the origin of a single word, given the word that the repetition has in its place.
+// learnWord sets the origin of a single word, given the word that the repetition has in its place. A token is a random
+// value that is unique, whereas a value with the origin random may repeat by chance.
 func (l *learner) learnWord(p *pattern, text string) {
 	switch {
 	case l.kind == Slow:

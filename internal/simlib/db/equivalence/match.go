@@ -45,9 +45,9 @@ type matcher struct {
 	phase     phase // whether the rows are from before or after the requests
 	steps     int   // steps counts the pairs of rows that were tried.
 	sawRandom bool  // sawRandom says that a value was accepted only because it is random.
-	// sawCloseTimes says that two times were rejected only by areClose.
+	// sawCloseTimes says that two times were rejected only because areClose found them too far apart.
 	sawCloseTimes bool
-	tolerated     map[string]Tolerance // by column
+	tolerated     map[string]Tolerance // by column, how much leeway the comparison of its times has needed
 
 	table, column string                       // the place of the value that is being compared
 	old           map[columnID]map[string]bool // the cache of oldWords
@@ -127,6 +127,7 @@ func (m *matcher) matchText(p *pattern, text string) bool {
 		if !similarLength(p.text, text) || m.hasOldValue(p.text, text) {
 			return false
 		}
+		// If the serial runs disagree on which tokens are equal (tokensUnstable), tokens are not renamed.
 		return m.reference.tokensUnstable || m.bind(name{text: p.text}, name{text: text})
 	case random:
 		m.sawRandom = true
@@ -145,8 +146,8 @@ const minRandomLength = 6
 
 // areStoredCredentials reports whether two random values of the starting states look like signed tokens or one-time
 // codes. These may differ: they also differed between the serial runs, so whatever depends on them is known to be
-// random. Short values and numbers in a table that the requests change are excluded, because they may select a behavior
-// that no serial run has had. own is the value of the reference.
+// random. Short values are excluded, and so are numbers in a table that the requests change, because they may select a
+// behavior that no serial run has had. own is the value of the reference.
 func (m *matcher) areStoredCredentials(own, other string) bool {
 	const minWithoutDigits = 16
 	isCredential := func(text string) bool {
@@ -169,6 +170,7 @@ func (m *matcher) matchTimes(p *pattern, text string) bool {
 		}
 		a, isTime := parseTime(own, m.reference.run.Started)
 		b, isAlsoTime := parseTime(other, m.other.Started)
+		// A coarse time is a whole minute, so an old and a new value may be equal by chance.
 		if !isTime || !isAlsoTime || (!isCoarse(a) || !isCoarse(b)) && m.hasOldValue(own, other) {
 			return false
 		}
@@ -190,6 +192,8 @@ func (m *matcher) matchID(p *pattern, text string) bool {
 	}
 	from, to := name{p.sequence, strconv.FormatInt(own, 10)}, name{p.sequence, strconv.FormatInt(other, 10)}
 	_, bound := m.forward[from]
+	// idCellsKnown says that it is known which cells hold IDs. mayHaveDrawn reports whether the requests may have taken
+	// a value from a database sequence.
 	isNew := m.reference.idCellsKnown && m.reference.run.mayHaveDrawn(p.sequence, own)
 	switch {
 	case m.phase == before, bound:

@@ -64,7 +64,7 @@ func markPredictedIn(uses []numberUse) {
 		if u.moved == nil || u.moved.sequence != source {
 			continue
 		}
-		u.moved.reserved = reserved
+		u.moved.reserved = reserved                 // the numbers to which this number must not be renamed
 		if predictsOwnID && u.equalsOwnID(source) { // A rollback skips an ID, and the number then differs from the ID.
 			u.moved.origin = derived
 		}

@@ -50,8 +50,8 @@ func (n *node) hasNumberedToken() (found bool) {
 	return found || slices.ContainsFunc(n.children, (*node).hasNumberedToken)
 }
 
-// isRandom reports whether any part of a node varies between serial runs in a way that cannot be compared.
-// tokensUnstable says that tokens cannot be renamed, and so count as random.
+// isRandom reports whether any part of a node varies between serial runs in a way that cannot be compared. tokensRepeat
+// says that the serial runs disagree on which tokens are equal, so that tokens cannot be renamed and count as random.
 func (n *node) isRandom(tokensRepeat bool) (found bool) {
 	if n.pattern != nil {
 		n.pattern.walk(func(p *pattern) {
@@ -127,7 +127,7 @@ func (r *Reference) markRandom(fields map[field]bool) (changed bool) {
 // times. The comparison cannot see the effect of such an order.
 func (c *Check) uncomparedWrites() (places []string) {
 	for _, s := range c.orders {
-		if s.idCellsKnown {
+		if s.idCellsKnown { // it is known which cells hold IDs
 			places = append(places, s.uncomparedWrites()...)
 		}
 	}

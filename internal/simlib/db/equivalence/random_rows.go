@@ -68,6 +68,7 @@ func (c *Check) withoutRandomRows(v Verdict) Verdict {
 	isRandom := func(d Difference) bool {
 		return slices.ContainsFunc(evidence, func(e Difference) bool { return e.Table == d.Table })
 	}
+	// ReadsTable is a pseudo-table with the responses to later read-only requests, so it has no stored data.
 	isStored := func(d Difference) bool { return d.Table != "" && d.Table != ReadsTable }
 	for i, m := range v.Mismatches {
 		rest := slices.DeleteFunc(slices.Clone(m.Differences), isRandom)

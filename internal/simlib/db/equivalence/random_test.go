@@ -128,7 +128,7 @@ func TestANumberWithinATokenIsReportedAsNotCompared(t *testing.T) {
 		run, _ := next(nil, First)
 		_, err := check.Concurrent(run, []int{0, 1})
 		require.NoError(t, err)
-		_, numbered := check.UncomparedPlaces()
+		_, numbered := check.UncomparedPlaces() // the columns with a token that contains a number
 		require.Equal(t, want, numbered)
 	}
 }

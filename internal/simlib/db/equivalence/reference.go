@@ -10,9 +10,10 @@ import (
 // times that differ from run to run.
 type Reference struct {
 	run   *Run
-	nodes map[rowID]*node // nodes has the rows and responses that were needed so far.
-	// idCellsKnown says that a run with shifted sequences has shown which cells hold IDs. Until then, new IDs are not
-	// renamed: an unrecognized copy of a renamed ID would match by its number, although it points to another row.
+	nodes map[rowID]*node // the rows and responses that were needed so far, each parsed into a tree of values
+	// idCellsKnown says that a run with shifted sequences (see Shifted) has shown which cells hold IDs. Until then, a
+	// new ID matches only the same number in another run, and is not renamed to that run's ID for the same row: an
+	// unrecognized copy of a renamed ID would match by its number, although it points to another row.
 	idCellsKnown bool
 	// tokensUnstable says that serial runs do not agree on which tokens are equal, so they are not renamed.
 	tokensUnstable bool

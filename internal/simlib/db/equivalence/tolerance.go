@@ -59,7 +59,8 @@ func gapOf(a, b reading, unit time.Duration) time.Duration {
 	return min(gap, outside(between(own.Busy.From, other.Busy.To), between(own.Busy.To, other.Busy.From)))
 }
 
-// correspondExactly reports whether two times have the same distance from the preparation or from the requests.
+// correspondExactly reports whether two times have the same offset in their runs, measured either from the end of the
+// preparation or from the first request.
 func correspondExactly(a, b reading, unit time.Duration) bool {
 	isShift := func(own, other time.Time) bool {
 		return (a.time.Sub(b.time) - own.Truncate(unit).Sub(other.Truncate(unit))).Abs() <= time.Millisecond
@@ -171,7 +172,7 @@ func (c *Check) matchesWithLateTimes(run Run, s *serialOrder) bool {
 	if s.prompted || !s.Compare(run).hasCloseTimes {
 		return false
 	}
-	s.prompted = true
+	s.prompted = true // The repetitions without waiting are made only once for each order.
 	for range repetitions {
 		s.learnLooseTimes(new(c.run(s.order, WithoutWaiting)))
 		if c.isEqual(run, s) {

@@ -52,9 +52,9 @@ func TestTimesMayDifferByAsMuchAsTheRequestsTook(t *testing.T) {
 	opened := func(r Run) time.Time { return r.Started.Add(second) }
 	responded := func(r Run) time.Time { return r.Busy.To }
 	jitter := rand.New(rand.NewPCG(1, 1))
-	// An "extension" is a request that moves a stored deadline. "One slot for two" gives both requests the same time,
-	// where serial runs give the second request a later time. NoSerialOrder means that no serial order explains the
-	// run.
+	// An "extension" is a request that moves a stored deadline. In "one slot for two", the concurrent run gives both
+	// requests the same time, whereas serial runs give the second request a later time. NoSerialOrder means that no
+	// serial order explains the run.
 	for name, s := range map[string]timedService{
 		"a lost extension":   {value: either(opened, 80*second, 70*second), want: NoSerialOrder},
 		"a double extension": {value: either(opened, 70*second, 74*second), want: NoSerialOrder},

@@ -121,7 +121,7 @@ func (r Reader) files(pattern string) ([]Migration, error) {
 
 func (r Reader) find(pattern string) ([]string, error) {
 	if !filepath.IsAbs(pattern) {
-		// Filepath.Glob has no backslash escapes on Windows.
+		// Escape the folder's name with brackets, because filepath.Glob has no backslash escapes on Windows.
 		literal := strings.NewReplacer(`\`, `\\`, "*", "[*]", "?", "[?]", "[", "[[]")
 		pattern = filepath.Join(literal.Replace(filepath.ToSlash(r.Folder)), pattern)
 	}

@@ -83,6 +83,8 @@ func TestMigrationsAreInOrderAndWithoutTheirDownParts(t *testing.T) {
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(script), 0o600))
 	}
+	// SecondModel keeps the behavior of an earlier version, to replay stored failures. That version stopped reading a
+	// file at its first down section.
 	for secondModel, want := range map[bool]string{false: "a|b|c|d", true: "a|b|c"} {
 		all, err := Reader{Folder: folder, SecondModel: secondModel, Split: ForPostgres}.files("*.sql")
 		require.NoError(t, err)

@@ -134,8 +134,10 @@ func sqlOf(request []byte) []byte {
 	return bytes.TrimPrefix(body, []byte(noAttributes))
 }
 
+// Shape returns the SQL of a request without its values, so that repetitions of a statement have the same text.
 func (protocol) Shape(request []byte) string { return sqltext.Shape(string(sqlOf(request))) }
 
+// EndsSetup reports whether a request is the first real work of a test, after logins and migrations.
 func (protocol) EndsSetup(s *dbwire.Setup, request []byte, _ bool) bool {
 	return s.Ends(SplitScript(string(sqlOf(new(tracker).follow(request, true))), 1), s.InBlock)
 }
@@ -148,6 +150,8 @@ func verbOf(sql string) string {
 	return sqltext.Verb(sql)
 }
 
+// Classify returns the class of a reply, and a name that similar replies share. The class dbwire.Acknowledge means that
+// the reply confirms a committed change.
 func (protocol) Classify(request, reply []byte) (class dbwire.ReplyClass, name string) {
 	const maxRead = 256 // bytes
 	code, _, isCommand := commandOf(request)

@@ -43,6 +43,7 @@ var postgresDialogue = []string{
 
 func TestTrafficBecomesTransactionsHoweverItIsSplit(t *testing.T) {
 	for _, size := range []int{1, 3, 1000} {
+		// Each line is a transaction: whether it has committed, and then its statements with their results.
 		require.Equal(t, []string{
 			"true | begin → BEGIN | SELECT v, '$1' FROM t WHERE k = -7 → (100) | commit → COMMIT",
 			"false | SELEC → ERROR 42601: syntax error",

@@ -27,6 +27,8 @@ func TestTrafficBecomesTransactionsHoweverItIsSplitOrDamaged(t *testing.T) {
 			"false | MULTI → OK | GET a → QUEUED | EXEC → nil",
 		}, dialogue.Decode(Database, redisDialogue, size))
 	}
+	// Damage decodes 1500 copies of the dialogue, in which random bytes are replaced by the given bytes. It fails if a
+	// decoded line is not printable.
 	require.NoError(t, dialogue.Damage(Database, redisDialogue, "\x00\x01\xff\x1b-9*$%EZCD", 1500))
 }
 

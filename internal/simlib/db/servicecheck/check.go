@@ -64,7 +64,8 @@ type Check struct {
 	Replaced bool // A serial run has replaced the judged run's cluster.
 	timing   timing
 	faulted  bool // The test has injected a fault of its own.
-	// Replaces the quiet period (see readAtRest) if the service has turned out to have a slow worker.
+	// quiet, if it is set, is a longer time for which the data must stay unchanged before a run ends (see readAtRest).
+	// It is set if the service has turned out to have a slow background worker.
 	quiet time.Duration
 
 	start   func(Plan) dbstate.Service
@@ -82,8 +83,8 @@ func New(host *dbstate.Host, mode Mode, start func(Plan) dbstate.Service) *Check
 // A Sender sends requests, and stores the response to each.
 type Sender func(responses []equivalence.Response)
 
-// Run starts the service, sends the requests and judges them. The host makes each shared serial run once for a whole
-// search, in a process of its own. In such a process, Run makes that serial run and ends the test.
+// Run starts the service, sends the requests and judges them. Serial runs are shared: the host makes each of them only
+// once for a whole search, in a process of its own. In such a process, Run makes that serial run and ends the test.
 func (c *Check) Run(
 	send Sender, decide func(*equivalence.Run) (equivalence.Verdict, error),
 ) (equivalence.Run, equivalence.Verdict) {
@@ -204,6 +205,7 @@ func (c *Check) begin(p Plan) equivalence.Run {
 	run := c.NewRun()
 	service := c.start(p)
 	time.Sleep(StartTime)
+	// A Shifted run first advances the database's ID sequences, to learn which values depend on them.
 	run.Before = c.Data.Begin(service, p.Kind == equivalence.Shifted)
 	return run
 }

@@ -50,6 +50,7 @@ func (t timing) blame(
 	if err != nil || slow.Responses[request].Outcome == equivalence.Errored {
 		return equivalence.Delay, err
 	}
+	// t.stalled says that the search has stalled a request, for whose locks another request may have waited.
 	if !t.stalled || t.conflict {
 		return equivalence.Service, nil
 	}

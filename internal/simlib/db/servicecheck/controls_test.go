@@ -33,11 +33,11 @@ func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 	}{
 		"no delay":                  {"500", timing{}, timeout, equivalence.Service},
 		"a timeout":                 {"500", stalled, timeout, equivalence.Delay},
-		"a timeout above the delay": {"500", timing{delay: 20 * ms}, timeout, equivalence.Service},
+		"a delay below the timeout": {"500", timing{delay: 20 * ms}, timeout, equivalence.Service},
 		"a timeout of a lock":       {"500", stalled, lockTimeout, equivalence.Delay},
 		"a race in a slow run":      {"500", stalled, race, equivalence.Service},
-		"the word cancel":           {"500 cannot cancel the order", stalled, never, equivalence.Service},
-		"a limiter":                 {"503", timing{}, race, equivalence.Outside},
+		"a body that says cancel":   {"500 cannot cancel the order", stalled, never, equivalence.Service},
+		"a rate limiter":            {"503", timing{}, race, equivalence.Outside},
 		"a conflict with 503":       {"503", timing{conflict: true}, race, equivalence.Service},
 	} {
 		c.timing.ended, c.timing.took = []int{0, 1}, []time.Duration{time.Second, time.Second}
@@ -53,8 +53,9 @@ func TestControlRunsDecideWhetherAServerErrorIsATimeout(t *testing.T) {
 	}
 }
 
-// A plan with Watch waits at its end, to detect slow background workers. repetition returns the plan that repeats an
-// order with another seed.
+// pairedPlans returns the plans of the runs that share a cluster with p, and the index of p among them. A plan with
+// Watch waits at its end, to detect slow background workers. repetition returns the plan that repeats an order with
+// another seed.
 func TestSerialRunsOfAnOrderAndItsReverseShareTwoClusters(t *testing.T) {
 	clusterOf := func(p Plan) string {
 		plans, index := pairedPlans(p, 2, true)

@@ -110,6 +110,7 @@ func (c *Check) sendWithRetries(responses []equivalence.Response) {
 		})
 		responses[i] = request.Send()
 		c.setFaults(control.Request{Action: control.Calm})
+		// The outcomes from Declined on mean that the request was refused, ended with an error, or got no response.
 		for retry := 1; responses[i].Outcome >= equivalence.Declined && retry <= maxRetries; retry++ {
 			time.Sleep(StartTime << max(0, retry-quickRetries))
 			responses[i] = request.Send()

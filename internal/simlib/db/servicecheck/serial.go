@@ -63,7 +63,7 @@ func (c *Check) Serial(place Place) *Serial {
 
 // Compare judges the latest run.
 func (s *Serial) Compare(run equivalence.Run) (equivalence.Verdict, error) {
-	if s.c.Mode == Retried {
+	if s.c.Mode == Retried { // the run has sent its requests with faults and retries, not concurrently
 		return s.Retried(run)
 	}
 	return s.Concurrent(run, s.c.timing.ended)

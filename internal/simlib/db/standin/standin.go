@@ -33,7 +33,8 @@ var smtpCommand = regexp.MustCompile(`(?i)^(EHLO|HELO|MAIL|RSET|NOOP|QUIT)\b`)
 // Received is what a stand-in has received.
 type Received struct {
 	Streams [][]byte // the bytes of each connection
-	// Decrypts says that Mailbox, the content of the MailboxFile, has what the streams have carried by TLS.
+	// Decrypts says that the stand-in has decrypted the mails that arrived by TLS. Mailbox then has these mails, one on
+	// each line; it is the content of the file MailboxFile.
 	Decrypts bool
 	Mailbox  []byte
 }

@@ -37,8 +37,8 @@ const (
 	MayFail        Reason = "had a refused write that may hide a failure"
 )
 
-// A Cause is why a failure does not affect the verdict. It is a separate type from Reason, so that callers cannot set a
-// failure aside without going through Judge.
+// A Cause is why a failure does not affect the verdict. It is a separate type from Reason, so that callers can set a
+// failure aside only through the function Judge of this package.
 type Cause string
 
 // The causes. Each is also the value of the Reason for the failures that it explains.

@@ -15,8 +15,8 @@ import (
 )
 
 // This file finds the code that decides whether a check (a statement that can fail a test) fails. Failure files store
-// hashes of that code, so any change of what is hashed needs a new version of the name under which package settings
-// stores them.
+// hashes of that code under a versioned name, which package settings defines. Any change of what is hashed needs a new
+// version of that name.
 
 // maxCheckHashes bounds the number of hashes that a failure file stores.
 const maxCheckHashes = 32

@@ -21,8 +21,9 @@ func CopiesOf(module string, lines []settings.Line) settings.Copies {
 	return settings.Copies{Count: len(before), After: before[lines[0].Number]}
 }
 
-// IsOtherCopy reports whether Find has returned a duplicate of the recorded line, which itself is gone. That is so if
-// the function has fewer identical lines than were recorded, and none of them follows the code in recorded.After.
+// IsOtherCopy reports whether found, the line that a search for a recorded line has returned after an edit, is only a
+// duplicate of the recorded line, which itself is gone. That is so if the function has fewer identical lines than were
+// recorded, and none of them follows the code in recorded.After.
 func IsOtherCopy(module string, found settings.Line, recorded settings.Copies) bool {
 	before := slices.Collect(maps.Values(codeBeforeCopies(module, found)))
 	return len(before) < recorded.Count && !slices.Contains(before, recorded.After)

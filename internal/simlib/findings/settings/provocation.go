@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A Scope says how exactly delays are aimed.
+// A Scope says how precisely new runs aim their delays at the lines at which a known failure has needed delays.
 type Scope int
 
 // The scopes, the narrowest first.
@@ -26,7 +26,7 @@ type Provocation struct {
 // An Aim is one of the delays that a failure needs, described by its stack.
 type Aim struct {
 	Kind   uint8       // an overlay.Kind
-	Rank   bool        // Kind is instead the scheduling rank of a goroutine that is started at Stack
+	Rank   bool        // if set, Kind is instead the scheduling priority of a goroutine that is started at Stack
 	Points [Scopes]int // for each scope, how many points of the failing run matched Stack
 	Stack  []Anchor    // the line of the delay, and perhaps one of its callers
 }

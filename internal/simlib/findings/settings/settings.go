@@ -1,4 +1,4 @@
-// Package settings reads and writes the "config" of a failure file: what runs the failure, and what a fix is judged by.
+// Package settings reads and writes the "config" of a failure file: the data to rerun the failure and to judge a fix.
 // [Config] describes each key, and package explore the rest of the file.
 //
 // Released versions refuse a file with an unknown JSON field, and package simtest reads all files of a folder. So new
@@ -45,7 +45,7 @@ type Config struct {
 	TestFiles   TestFiles
 	Subtest     string // the full name of the subtest that has failed
 	Copies      Copies
-	CheckHashes []string    // see evidence.CheckHashes
+	CheckHashes []string    // hashes of the failed checks' code, which show whether an edit has changed them
 	Provocation Provocation // the delays that provoke the failure in new runs
 	Places      []Place     // the lines of the module that identify the failure
 	Also        []string    // other tests of the package that have had the same failure

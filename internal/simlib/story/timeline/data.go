@@ -143,7 +143,9 @@ func newData(runStory story.Story, file explore.File) data {
 	return d
 }
 
-// contradicting returns the events at which operations that contradict each other begin and end.
+// contradicting returns the events at which operations that contradict each other begin and end. h.With lists these
+// operations. h.Call, h.Seen and h.End have, for each operation, the index in h.Marks of its call, its observed effect
+// and its end. h.Marks has event numbers, each stored as the difference from the previous number.
 func contradicting(all []historyData) (events []int) {
 	for _, h := range all {
 		at, places := 0, make([]int, len(h.Marks))

@@ -8,7 +8,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// recorded builds a trace like that of a World, with one step per millisecond.
+// recorded builds a trace such as a World records, with one step per millisecond.
 type recorded struct{ events []trace.Event }
 
 func (r *recorded) add(ms int, lane string, kind trace.Kind, cause uint64, text string) uint64 {

@@ -25,7 +25,7 @@ const (
 	nearCause  = 40  // the number of events in the failure's causal past that are notable
 	rareTimes  = 4   // maximum frequency of a noted or logged text that counts as rare
 	fewChoices = 300 // with more choices than this, a single choice explains little
-	maxInSteps = 6   // how many events after each of those steps are examined
+	maxInSteps = 6   // how many events after each step in the failure's causal past are examined
 )
 
 // marks returns the marks of each event of a scene. kept has the choices that shrinking has left or, if the run was not
@@ -100,7 +100,7 @@ func (s *scene) markCausalPast(marks []mark) {
 			}
 		}
 	}
-	for _, pair := range s.choiceEffects {
+	for _, pair := range s.choiceEffects { // each pair has a choice, and the event that it affected
 		// Most choices of the next task ("pick") and of delays are non-default, so they are not notable.
 		if near[pair[1]] && !s.events[pair[0]].isChoiceOfKind("pick", "delay") {
 			marks[pair[0]] |= notable

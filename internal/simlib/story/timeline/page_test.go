@@ -235,7 +235,8 @@ func TestScriptsLookUpOnlyElementIDsThatExist(t *testing.T) {
 	assert.NotZero(t, lookups)
 }
 
-// Head.Anchor is the event at which the failure shows in the view of the selected events, or none without that view.
+// The page of a shrunk failure opens with a view of only the events that explain the failure (marked partOfRace).
+// Head.Anchor is the event at which the failure shows in that view, or none if there is no such view.
 func TestOnlyThePageOfAShrunkFailureOpensOnItsSelectedEvents(t *testing.T) {
 	described, file := exampleFailure()
 	require.Equal(t, none, newData(described, file).Head.Anchor)

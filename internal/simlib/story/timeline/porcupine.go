@@ -14,7 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// ErrNoHistory is the error when a history is exported from a run that judged none.
+// ErrNoHistory is the error when a history is exported from a run that checked no history for linearizability.
 var ErrNoHistory = errors.New("the run judged no history")
 
 // porcupineTimeout is the real time that the linearizability checker porcupine may spend on finding the linearizations

@@ -10,7 +10,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
-// row is an event, or one or more choices with the same description.
+// row is an event, or one or more choices with the same description. An event's Lane is the node or task on whose line
+// of the timeline it is drawn.
 type row struct {
 	trace.Event
 	choices []trace.Choice

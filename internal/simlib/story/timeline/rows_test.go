@@ -14,6 +14,7 @@ import (
 
 func TestChoicesAreDrawnBetweenTheirCauseAndTheirEffect(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		// traces generates the events of random runs. The test uses two runs, each of which stands for one World.
 		whole := traces().Filter(func(of []trace.Event) bool { return len(of) > 0 && of[0].ID != 0 })
 		worlds := [][]trace.Event{whole.Draw(t, "first"), whole.Draw(t, "second")}
 		var choices []trace.Choice
@@ -28,7 +29,7 @@ func TestChoicesAreDrawnBetweenTheirCauseAndTheirEffect(t *testing.T) {
 		rows := newRows(slices.Concat(worlds...), choices)
 
 		var events []trace.Event
-		found := map[int]int{} // row by answer
+		found := map[int]int{} // the index of each choice's row, by the choice's Answer, which is unique in this test
 		for i, r := range rows {
 			for _, c := range r.choices {
 				found[c.Answer] = i

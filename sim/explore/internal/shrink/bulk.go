@@ -18,7 +18,8 @@ const (
 // the faults, then removes whole kinds of choices, beginning with the most frequent one. After that it removes ranges
 // of the run: all but its end, then quarters, and smaller parts.
 func (s *search) removeBulk() {
-	if s.firstFailing([]schedule{s.best}) < 0 { // this also finds the order in which the choices are made
+	// FirstFailing runs schedules until one still fails, makes that one s.best, and returns its index, or -1.
+	if s.firstFailing([]schedule{s.best}) < 0 {
 		return
 	}
 	if s.firstFailing([]schedule{s.best.where(entry.isConfigOrFault)}) >= 0 {

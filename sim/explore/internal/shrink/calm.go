@@ -7,9 +7,10 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// This file searches for the same failure in calm runs, in which no task and no message is delayed. If a fault has to
-// meet a certain state of the program, the failure hardly shrinks, because each removed delay shifts what follows. But
-// the delays are not its cause: other random numbers bring about the same coincidence.
+// This file searches for the same failure in calm runs, in which no task and no message is delayed. If a failure needs
+// a fault at the moment when the program is in a certain state, it hardly shrinks, because each removed delay shifts
+// all later events. But the delays are not its cause: with other random numbers, the fault can hit the same state
+// without them.
 
 const (
 	maxCalmRuns = 400

@@ -63,9 +63,9 @@ type search struct {
 	streams streams // the sequences of choices that the schedules have, by name
 	best    schedule
 	runs    int
-	others  map[uint64]Result // results of schedules that do not fail like the original, by identity
+	others  map[uint64]Result // the results of schedules that do not fail like the original, by their hash
 
-	calmRuns int // runs that findCalm has made, in which no task or message is delayed
+	calmRuns int // the number of runs so far that have tried to fail without delaying any task or message
 }
 
 // minimize makes the best schedule smaller until nothing helps or a limit is reached. The coarse stages come

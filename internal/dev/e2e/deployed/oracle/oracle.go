@@ -195,7 +195,7 @@ func (j *judge) isDisturbed(from, until float64, except ...plan.FaultKind) bool 
 
 // sendsLoad reports whether the node that a fault has hit is a load generator.
 func (j *judge) sendsLoad(f plan.Fault) bool {
-	return j.Plan.Local || plan.RoleOf(f.Node) == plan.Worker
+	return j.Plan.Local || plan.RoleOf(f.Node) == plan.Worker // with Local, the command sends the load itself
 }
 
 // hasStalled reports whether a load generator has stood still, so that its requests may have timed out.

@@ -80,7 +80,7 @@ func TestCorrectRunsBreakNoRule(t *testing.T) {
 	for name, change := range map[string]func(*run){
 		"a healthy target passes":         func(*run) {},
 		"a slow target fails":             func(r *run) { r.slowDown(); r.Code = 1 },
-		"a long outage costs the verdict": func(r *run) { r.splitFor(20); r.Code = 4 },
+		"a long outage leaves no verdict": func(r *run) { r.splitFor(20); r.Code = 4 },
 		"the capacity is found":           func(r *run) { r.findRate(10) },
 		"an outage outlasts a stop":       func(r *run) { r.cancel(); r.splitFor(10) },
 		"the warm-up is slow": func(r *run) {

@@ -23,7 +23,7 @@ func (j *judge) freeFor(f plan.Fault) float64 {
 	case role == plan.User:
 		free = 20
 	}
-	if role != plan.User && j.Plan.Standby {
+	if role != plan.User && j.Plan.Standby { // Standby: each datacenter has a second manager
 		free -= 3
 	}
 	first := j.Plan.Workflows[0].Lasts

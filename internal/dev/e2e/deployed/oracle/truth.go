@@ -16,7 +16,7 @@ const networkTime = 0.002
 
 // truth is what the target's log says about a threshold. The threshold is written as a sum with one term for each
 // request, and holds if the sum is below 0. low and high bound that sum: a request that may or may not count widens the
-// range by its term.
+// range by its term. A threshold's Figure is its metric, such as "p95".
 type truth struct {
 	threshold plan.Threshold
 	low, high float64
@@ -71,7 +71,8 @@ func (j *judge) truthOf(t plan.Threshold, v view) truth {
 	from, until := j.warmUpEnd()
 	for _, r := range j.Log {
 		term, counts := termOf(t, r)
-		// The default threshold limits the error rate of the requests that no other threshold on errors covers.
+		// defaultFigure marks the default threshold, which limits the error rate of the requests that no other
+		// threshold on errors covers.
 		if !counts || r.At > v.until || r.At < from || t.Figure == defaultFigure && j.hasErrorThreshold(r) {
 			continue
 		}

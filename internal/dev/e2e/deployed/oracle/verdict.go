@@ -112,6 +112,7 @@ func (j *judge) mayHaveEndedEarly(t plan.Threshold) bool {
 	if j.result.State == "COMPLETED" || len(j.Log) == 0 {
 		return false
 	}
+	// A threshold can abort a job only abortDelay seconds after the warm-up.
 	for at := j.Log[0].At + abortDelay - 1; at < j.Ended; at += 0.25 {
 		v, sent := view{until: at, settled: at - 1}, t
 		sent.Figure = "requests" // If no request has a response time, a limit on times does not hold.

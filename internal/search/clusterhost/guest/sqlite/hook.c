@@ -157,7 +157,8 @@ extern int ruby_thread_has_gvl_p(void) __attribute__((weak));
 extern int rb_during_gc(void) __attribute__((weak));
 extern void *rb_thread_call_without_gvl2(void *(*)(void *), void *, void *, void *) __attribute__((weak));
 
-// ask sends a message to the host, and returns the reply of one byte.
+// ask sends a message to the host, and returns the reply of one byte. The first field is its kind: F asks
+// whether a file is compared, Q announces a statement, R reports its result, and C reports a closed cursor.
 static char ask(struct link *l, const char *const fields[FIELDS]) {
 	int error = errno;
 	struct exchange x = {l};
@@ -210,7 +211,7 @@ static const char *state_of(const struct library *sqlite, sqlite3 *db) {
 	return "I";
 }
 
-// report sends a message with a state, and returns when the service may continue.
+// report sends a message whose second field is a state (see state_of), and returns when the service may continue.
 static void report(struct session *s, struct link *l, const char *fields[FIELDS]) {
 	if (s->link && s->link != l) fields[1] = "I";
 	else s->link = *fields[1] == 'I' ? NULL : l;

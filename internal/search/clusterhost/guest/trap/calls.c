@@ -72,6 +72,7 @@ static long refuse_unknown(long number) {
 // ---- The dispatch
 
 #define CALL(name, result) case SYS_##name: return result;
+// DELAYED is like CALL, but first lets the host delay the calling thread.
 #define DELAYED(name, class, result) case SYS_##name: await_delay(class); return result;
 
 long handle_call(struct call *c) {

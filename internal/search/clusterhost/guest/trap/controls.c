@@ -51,7 +51,7 @@ long control_descriptor(struct call *c) {
 		owner = pass(c);
 		return owner > 0 ? visible_id(owner) : owner;
 	case F_SETPIPE_SZ:
-		note_kernel_change();
+		note_kernel_change(); // wakes the tasks that wait for a pipe, which may have more room now
 		return pass(c);
 	case F_GETFD:
 	case F_SETFD:

@@ -33,8 +33,8 @@ void await_host(void);
 // FIRST_PATH is also the fd of a path that names no descriptor.
 enum { FIRST_PATH = -1, NO_FILE = -2 };
 uint64_t begin_operation(const char *what, int fd);
-// check_power is called when an operation has had its effect. end_change ends an operation during which no other task
-// has run, and returns its result.
+// check_power is called when an operation has had its effect, and cuts the power if that is planned for this operation.
+// end_change ends an operation during which no other task has run, and returns its result.
 void check_power(uint64_t operation);
 long end_change(long result);
 void delay(int64_t duration);

@@ -3,7 +3,7 @@
 //
 // The guest's file system has layers, like overlayfs. The top layer is the disk, a real folder that the guest sees as
 // its root. A file that the disk lacks is looked up in the lower layers (look_below): the folder of the test, and then
-// the real machine. See disk.h.
+// the real machine. KERNEL makes a real system call, and returns an error as a negative number. See disk.h.
 #include "disk.h"
 
 enum { MAX_LINKS = 40 };

@@ -1,5 +1,7 @@
 // How a guest's thread (a task) waits for descriptors in virtual time: in a call that blocks, in poll, and in select.
 // A descriptor is either a simulated socket, or belongs to the real kernel, as a pipe does.
+// park suspends the task until a deadline or an event. interruption returns the result of a call if a signal
+// interrupts its wait, and otherwise 0. KERNEL makes a real system call.
 #include "trap.h"
 
 static unsigned calls_in_vain; // non-blocking calls that found nothing since this process last waited

@@ -1,4 +1,4 @@
-// Random numbers, from the seed of the run.
+// Random numbers, from the seed of the run. world is the memory that the guest shares with the host.
 #include "trap.h"
 
 // fill_random takes the highest byte of each step of a linear congruential generator.

@@ -122,7 +122,8 @@ long read_patience(const void *value, socklen_t size, int64_t *patience); // pat
 long write_patience(int64_t patience, void *value, socklen_t *size);
 
 // interfaces.c
-long describe_interface(unsigned request, void *argument); // NOT_MINE for other requests of ioctl
+// describe_interface handles an ioctl on a network interface. It returns NOT_MINE for any other request.
+long describe_interface(unsigned request, void *argument);
 
 // names.c
 const char *resolver_file(const char *path); // its text, or NULL for other files

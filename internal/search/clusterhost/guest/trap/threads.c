@@ -1,5 +1,6 @@
 // The start and the end of a guest's threads. They are real threads, but have IDs that are the same in each run. They
 // take turns: only one runs at a time. self is the task of the calling thread, and process the task of the main thread.
+// KERNEL makes a real system call, and c->a has the arguments of the call that was caught from the guest.
 #include "calls.h"
 
 #include <linux/futex.h>
@@ -48,7 +49,7 @@ _Noreturn void end_thread(int code) {
 		while (has_other_threads()) park(NEVER, AWAITS_CHILDREN);
 		KERNEL(exit_group, code);
 	}
-	if (process->waits_for == AWAITS_CHILDREN) process->state = READY;
+	if (process->waits_for == AWAITS_CHILDREN) process->state = READY; // object is what a task waits for
 	self->state = TASK_UNUSED;
 	end_turn_and_exit();
 }

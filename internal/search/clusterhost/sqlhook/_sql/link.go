@@ -92,7 +92,7 @@ func seededGoroutine() string {
 	return string(bytes.Fields(stack[:runtime.Stack(stack[:], false)])[1])
 }
 
-// announce tells the host of a statement, and returns when the host lets the statement run.
+// announce tells the host of a statement, and returns when the host lets it run. flag marks a special BEGIN.
 func (s *seededSession) announce(sql string, args []any, flag string) *seededStatement {
 	if s == nil {
 		return nil

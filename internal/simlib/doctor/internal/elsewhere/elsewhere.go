@@ -2,7 +2,9 @@ package elsewhere
 
 import "time"
 
-// Jitter returns a value from the real clock. It has returned, and left the stack, before the value affects the run.
+// Jitter returns a value from the real clock. It is a source of nondeterminism in a dependency, which the tests of
+// package doctor must trace to the line marked "planted". Jitter is no longer on the stack when its value affects the
+// run.
 func Jitter() int { return read() }
 
 func read() int {

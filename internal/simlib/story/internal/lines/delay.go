@@ -25,9 +25,9 @@ type delay struct {
 	Overtakers []trace.Site
 }
 
-// delays returns the last delays that have a line in the code under test, among the choices of r, the events that best
-// explain a failed run. It adds the last stall (a delay of a ready task) of the task that has failed, because
-// unfinished shrinking leaves many stalls of other tasks, which would displace it.
+// delays returns the last choices of r that have delayed a task at a line of the code under test. r has the events and
+// choices that best explain a failed run. delays also adds the last stall (a delay of a ready task) of the task that
+// has failed: unfinished shrinking leaves many stalls of other tasks, which would otherwise displace it.
 func delays(o explore.Outcome, kept explore.Choices, r race.Race) (all []delay) {
 	for _, c := range r.Choices {
 		if site, ok := SiteOf(o, c); ok {

@@ -59,7 +59,7 @@ func describe(o explore.Outcome, kept explore.Choices, flips map[string]explore.
 	for _, d := range all {
 		writeDelay(w, d, flips[d.Choice.Key].Passes)
 	}
-	tasks, facts := waiting(o)
+	tasks, facts := waiting(o) // facts are the recorded events that mention an ID from the failure's message
 	for i, s := range tasks {
 		if i == maxWaiting {
 			fmt.Fprintf(w, "%d of %d waiting tasks are not shown\n", len(tasks)-i, len(tasks))

@@ -39,6 +39,7 @@ func (r run) wrongResponse(o explore.Outcome) (wrong wrongResponse, found bool) 
 // broken.With lists the operations that contradict it.
 func (r run) locate(judged explore.Judged, broken *linear.Contradiction) (wrong wrongResponse, found bool) {
 	op := judged.Operations[broken.Operation]
+	// A step of the run is identified here by the index of its first event.
 	step := max(r.firstEventOf(op.Called), r.firstEventOf(op.Ended))
 	if step < 0 {
 		return wrong, false

@@ -2,7 +2,7 @@
 //
 //   - the step in which the failure shows, and its causes back to the last message;
 //   - the choices that matter, and what a delayed task did just before and after its delay;
-//   - if only settings matter, the first event that differs from a passing run;
+//   - if only choices made before the run's first step matter, the first event that differs from a passing run;
 //   - the last faults;
 //   - the recorded facts that have most in common with the failure's message, such as the id of a job.
 //

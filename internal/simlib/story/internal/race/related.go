@@ -131,8 +131,8 @@ func Names(text, id string) bool {
 	}
 }
 
-// WithoutNumbers returns a text without the words that contain digits: texts of one form say the same about different
-// things.
+// WithoutNumbers returns a text without the words that contain digits, so that texts which differ only in their IDs and
+// numbers become equal.
 func WithoutNumbers(text string) string {
 	all := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '/' || r == '=' })
 	all = slices.DeleteFunc(all, func(word string) bool { return strings.ContainsFunc(word, unicode.IsDigit) })

@@ -18,7 +18,8 @@ const maxRepeats = 2
 // shortNames matches what a message may call a thing that has no generated ID: "j7", "job 7" or "job=7".
 const shortNames = `\b[A-Za-z]+[ =#]?\d+\b`
 
-// Subject is what a failure's message names, as far as the trace has it.
+// Subject is what a failure's message is about: the IDs, nodes and tasks that it names and that also occur in the
+// trace.
 type Subject struct {
 	IDs   []string // generated names, such as the id of a job
 	Nodes []string

@@ -26,7 +26,8 @@ function tellHead(m) {
 }
 
 // fillNeededChoices lists the choices that the failure needs. The latest choice comes first, because it is closest to
-// the failure. m.head.matters says how many choices shrinking has left, and namedChoices finds their events.
+// the failure. m.head.matters says how many choices shrinking has left, and namedChoices finds their events. Choices
+// before the first step are the run's settings; if there are more than two, only their number is shown.
 function fillNeededChoices(m, line) {
   const said = i => m.lanes[m.lane[i]].name === "world" ? textOf(m, i).replace(/^drawn: /, "") : `${m.lanes[m.lane[i]].name} ${textOf(m, i)}`;
   const all = namedChoices(m)[0].reverse(), timed = all.filter(i => m.step[i] > 0), settings = all.length - timed.length;

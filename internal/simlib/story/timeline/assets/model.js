@@ -98,7 +98,8 @@ function clockOf(m, node, i) {
   return { offset: offset + (m.at[i] - m.at[at]) * wallPPM / 1e6, wallPPM, steadyPPM };
 }
 
-// spansAt returns the spans of a node that contain an event.
+// spansAt returns the spans of a node that contain an event. A span is a condition of some nodes, such as a fault, that
+// lasts from one event to another.
 function spansAt(m, node, i) {
   return m.spans.filter(s => s.from <= i && (s.to < 0 || i < s.to) && s.nodes.includes(node));
 }

@@ -1,4 +1,4 @@
-// The search box of a trace's page. An event matches if each word of the query is in its text, lane (row) or kind.
+// The search box of a trace's page. An event matches if each word of the query is in its text, lane (column) or kind.
 
 const MOST_FOUND = 20000;
 

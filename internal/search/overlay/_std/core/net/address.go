@@ -131,7 +131,7 @@ func memoryFind(protocol string, from, to memoryEnd) *netFD {
 	return found[from.port%len(found)]
 }
 
-// memoryOther reports whether another process listens on a port; never on a node. memoryNetwork is locked.
+// memoryOther reports whether another process listens on a port (false on a node). The caller locks memoryNetwork.
 func memoryOther(network string, port int) bool {
 	_, own := memoryNetwork.bound[memoryKey(network, port)]
 	if own || port > memoryFirstPort && port <= memoryNetwork.port || seededAddress() != 0 {

@@ -72,7 +72,7 @@ func memoryIsWildcard(ip IP) bool { return len(ip) == 0 || ip.IsUnspecified() }
 func memoryIs6(ip IP) bool        { return len(ip) > 0 && ip.To4() == nil }
 func memoryIsOne6(ip IP) bool     { return memoryIs6(ip) && !ip.IsUnspecified() } // a specific IPv6 address
 
-// memoryFamily returns a socket's family on a dual-stack machine. seededFirstModel is for replays of early releases.
+// memoryFamily returns a socket's family on a dual-stack machine. seededFirstModel means a replay of an early release.
 func memoryFamily(network string, local, remote IP, listens bool) int {
 	switch version := network[len(network)-1]; {
 	case version == '4':

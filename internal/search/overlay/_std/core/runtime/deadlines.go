@@ -98,8 +98,8 @@ func seededNoteUse(gp *g, timer uint32) {
 	}
 }
 
-// seededMayHold reports whether virtual time may pass while a goroutine is delayed. It may not after the test, in a
-// synctest.Test (inner), while time passes only if all goroutines wait (exact), or with other, real-time processes.
+// seededMayHold reports whether virtual time may pass while a goroutine is delayed. It may not after the test, inside
+// synctest.Test (inner), while the clock waits for all goroutines to block (exact), or once real processes take part.
 func seededMayHold(b *synctestBubble) bool {
 	return seededWaits.ended == 0 && !b.seeded.inner && b.seeded.exact == 0 &&
 		!seededWaits.started && !seededWaits.reached // It has not started or contacted another process.
@@ -132,7 +132,7 @@ func seededNextDeadline(gp *g) (next seededDeadline) {
 	return next
 }
 
-// tag returns the value of shm.Visit.Timer for the deadline.
+// tag returns a one-byte hash of the timer, or 0 for none. It identifies the timer in the record of a visited point.
 func (d seededDeadline) tag() uint8 {
 	if d.timer == 0 {
 		return 0

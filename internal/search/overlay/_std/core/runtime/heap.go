@@ -43,7 +43,7 @@ func seededCollect() {
 	seededMoveHeap()
 	seeded.live = gcController.heapMarked
 	seeded.mapped = 0
-	lock(&sched.sysmonlock) // see seededWatch
+	lock(&sched.sysmonlock) // seededWatch, which the sysmon thread calls, reads this field
 	seeded.collecting = nil
 	unlock(&sched.sysmonlock)
 	gp.preempt = false // any preemption request was served during the collection

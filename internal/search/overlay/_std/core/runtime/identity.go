@@ -111,7 +111,7 @@ func seededNamesNext(test string) {
 // name gives a goroutine its number, and finds its delays.
 func (s *seededG) name(id uint32) {
 	run := seeded.run
-	low, high := uint64(0), run.Given // Given is the number of GivenDelays.
+	low, high := uint64(0), run.Given // GivenDelays are the delays that this run must apply; Given is their number.
 	for low < high {
 		middle := (low + high) / 2
 		if run.GivenDelays[middle].Goroutine < uint64(id) {

@@ -132,7 +132,7 @@ func seededNext(b *synctestBubble) uint64 {
 //
 //go:linkname seededSend
 func seededSend(frame *shm.Frame, data []byte) {
-	if !seededSecondModel() { // not a replay of a failure that an earlier version of the simulation has recorded
+	if !seededSecondModel() { // true when replaying a failure that an earlier version of the simulation has recorded
 		seededStartServing() // A package that is being initialised may wait for the reply.
 	}
 	node, size := seededNode, uint64(unsafe.Sizeof(*frame))

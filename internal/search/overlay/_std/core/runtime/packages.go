@@ -52,7 +52,7 @@ func seededOpens(path string) {
 	}
 	p := &seededPackage
 	if p.initialiser == nil || p.readsProc || seededSecondModel() {
-		return // seededSecondModel: replays of failures from earlier versions of the simulation lack this rule.
+		return // seededSecondModel is true in a replay of a failure that was stored before /proc was handled here.
 	}
 	if path == "/proc" || stringslite.HasPrefix(path, "/proc/") {
 		p.readsProc, p.held = true, 0

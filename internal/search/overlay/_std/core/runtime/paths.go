@@ -49,7 +49,7 @@ func seededFilePoint(operation string, access shm.Access, name, second string) {
 	})
 	before := gp.seeded.points
 	seededPointAt(uintptr(objects[0]), access, nil, 0)
-	if gp.seeded.points != before && seeded.run.ModuleLen != 0 && !gp.seeded.exempt { // ModuleLen 0: no visits
+	if gp.seeded.points != before && seeded.run.ModuleLen != 0 && !gp.seeded.exempt { // visits need the module's path
 		frame := getfp()
 		systemstack(func() { seededVisitPaths(gp, frame, operation, access, &objects) })
 	}

@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// seededMaxPlaceFrames bounds the search for a place: the two innermost non-standard-library lines of a point's stack.
+// seededMaxPlaceFrames bounds the search for a place, which is a stack's two innermost non-standard-library lines.
 const seededMaxPlaceFrames = 24
 
 // seededLine is a line outside of the standard library. The zero value stands for none.

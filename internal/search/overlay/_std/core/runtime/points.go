@@ -50,7 +50,7 @@ func seededKind(gp *g, point uint32) uint64 {
 	case run.Deadline != 0 && drawn>>40%run.Deadline == 0 && seededCanHold(gp):
 		return shm.Deadline // the goroutine is held until a timer fires
 	case (run.Every == 0 || drawn%run.Every != 0) && (run.Early == 0 || drawn%(run.Early*uint64(point)) != 0):
-		return 0
+		return 0 // Delays come at one in Every points, and at the n-th point with probability 1/(n·Early).
 	case drawn>>32%4 == 0:
 		return shm.MinStall + drawn>>34%shm.Stalls
 	}
@@ -135,7 +135,7 @@ func seededPointAt(object uintptr, access shm.Access, cases []scase, sends int) 
 		return
 	}
 	gp.seeded.points++
-	seededNotePlace(gp, b)
+	seededNotePlace(gp, b) // in a cluster, counts the visit of this code location, and may hold the goroutine there
 	if run.Flags&shm.FlagDescribe != 0 && run.Events < shm.MaxEvents && !gp.seeded.exempt {
 		event := (*seededTaken)(&run.FirstEvents[run.Events])
 		run.Events++

@@ -28,7 +28,7 @@ func seededEnqueue(gp *g) {
 	}
 	if seeded.preempted == gp.seeded.id {
 		seeded.preempted = 0
-	} else if seeded.run.ModuleLen != 0 && seeded.run.Started != 0 { // the run records visits, such as this wake-up
+	} else if seeded.run.ModuleLen != 0 && seeded.run.Started != 0 { // the run records points and wake-ups
 		systemstack(func() { seededWake(gp) })
 	} else if seededLogs() {
 		systemstack(func() { seededLogWake(gp) })

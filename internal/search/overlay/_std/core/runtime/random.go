@@ -31,10 +31,10 @@ func seededHash(seed, a, b uint64) uint64 {
 //go:nosplit
 func seededRand() uint64 {
 	gp := getg().m.curg
-	if gp == nil || gp.bubble == nil {
+	if gp == nil || gp.bubble == nil { // A bubble is the group of goroutines that run in virtual time.
 		return seededMix(&seeded.random)
 	}
-	if gp.seeded.id == 0 {
+	if gp.seeded.id == 0 { // The scheduler has not numbered this goroutine.
 		return seededMix(&seeded.bubble.seeded.random)
 	}
 	gp.seeded.draws++

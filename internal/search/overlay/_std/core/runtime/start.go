@@ -53,7 +53,7 @@ func seededEndStart() {
 	if run.ReadsClock != 0 {
 		run.Start.Clock |= shm.ClockRead
 	}
-	if !seededThirdModel() {
+	if !seededThirdModel() { // true in a replay from version 3 of the simulated machine, or an earlier version
 		run.ReadsClock = 0
 	}
 	seededShareStart()                                 // a run server waits here, and continues once for each run

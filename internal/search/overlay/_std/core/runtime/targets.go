@@ -29,7 +29,7 @@ func seededTargetKind(gp *g, point uint32, frame uintptr) uint64 {
 		t := &seeded.run.Targets[i]
 		if t.Every == 0 || seededTargets.taken[i] == t.Most || (t.Ranks != 0) != (point == 0) ||
 			seededHash(t.Seed, uint64(gp.seeded.id), uint64(point))%t.Every != 0 {
-			continue // A target with Ranks applies only at point 0, and any other target only at later points.
+			continue // Ranks means that the target sets the priority of a new goroutine, at point 0.
 		}
 		if seededIsAtTarget(i, frame) && (point == 0 || t.Kind != shm.Deadline || seededCanHold(gp)) {
 			seededTargets.taken[i]++

@@ -65,7 +65,7 @@ func seededDropHolder(mutex uintptr, goroutine uint64) {
 //go:linkname seededTries
 func seededTries(mutex uintptr) (held bool) {
 	const locked = 1              // the lowest bit of a mutex
-	seededAddedPoint(mutex, true) // a point, unless seededThirdModel: a failure of version 1 to 3 is replayed
+	seededAddedPoint(mutex, true) // a point, except in replays from simulation versions 1 to 3 (seededThirdModel)
 	for _, holder := range seededHolders.all[:seededHolders.count] {
 		if holder.mutex == mutex && *(*int32)(unsafe.Pointer(mutex))&locked == 0 {
 			seeded.run.TakenDelays[holder.delay].Holds = 1

@@ -23,8 +23,8 @@ var seededWaits struct {
 	started bool   // the program has started a process
 	reached bool   // the program has tried to reach another process
 	ended   int64  // when the test ended; 0: it runs
-	// vain counts the waits for a follow-up event that found none. Each halves the next wait. The wait lets goroutines
-	// see the rest of a child's output and its exit at once, but slows a program that talks with a child.
+	// vain counts the times that seededPoll has waited for a further event and got none. Each halves the next wait. The
+	// wait lets goroutines see a child's last output and its exit at once, but slows a dialogue with a child.
 	vain int
 	// waited is how long the program has waited for other processes without virtual time passing. Virtual time catches
 	// up in multiples of seededPaceTime, so the program cannot see how long a short command took.

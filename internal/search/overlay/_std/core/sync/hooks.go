@@ -23,6 +23,6 @@ func seededAwaits(object uintptr)
 func seededUnlocked(mutex uintptr) // the point of Mutex.Unlock
 
 //go:linkname seededTries runtime.seededTries
-func seededTries(mutex uintptr) (held bool) // for TryLock; held: a delayed goroutine counts as the holder
+func seededTries(mutex uintptr) (held bool) // for TryLock; held if a delayed goroutine counts as the lock's holder
 
 func (m *Mutex) seededAddress() uintptr { return uintptr(unsafe.Pointer(m)) }

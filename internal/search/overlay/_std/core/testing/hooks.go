@@ -156,7 +156,7 @@ func seededFinish(t *T, others int) {
 	seededRecord(shm.EntryLeft, "", strings.Join(left, ""))
 	fmt.Fprint(os.Stderr, "windtunnel: goroutines that the test has left behind:\n")
 	for _, stack := range left {
-		fmt.Fprint(os.Stderr, stack) // each write is a point, and so part of the hash that failure files keep
+		fmt.Fprint(os.Stderr, stack) // each write is a point, so the trace hash in failure files includes it
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 	seededOpenUnnamed   = 0                // macOS has no O_TMPFILE
 )
 
-// seededGuardFileLibc is seededGuardFileFunction with the options that only macOS has.
+// seededGuardFileLibc returns the error with which a C call must fail, or 0. It adds macOS options to the shared check.
 func seededGuardFileLibc(function string, args []uintptr) (errno uintptr) {
 	const noFollow = 1 // XATTR_NOFOLLOW and FSOPT_NOFOLLOW
 	var a [6]uintptr

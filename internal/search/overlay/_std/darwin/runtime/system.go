@@ -11,7 +11,7 @@ import (
 // seededMaxCall is how long a system call may block before other goroutines may run.
 const seededMaxCall = 2e9 // ns; longer than on Linux, because the thread may only be waiting for a CPU
 
-func seededSleeps(thread uint64) bool { return true } // macOS cannot tell a wait for an event from one for a CPU
+func seededSleeps(thread uint64) bool { return true } // reports whether a thread waits for an event; macOS cannot tell
 
 // seededCPUTime returns the ns that the process has used.
 //

@@ -56,14 +56,14 @@ func (o *memoryOptions) load(socket, kind int) {
 	}
 }
 
-func memoryUnusedSocket(family, kind int) (int, error) {
+func memoryUnusedSocket(family, kind int) (int, error) { // The real socket only holds options and flags.
 	return memoryPlaceholder(family, kind|syscall.SOCK_CLOEXEC|syscall.SOCK_NONBLOCK)
 }
 
 // memoryMakeSocketFile makes the file of a unix socket.
 func memoryMakeSocketFile(name string) error { return syscall.Mknod(name, syscall.S_IFSOCK|0o777, 0) }
 
-// memoryIsRealPort reports whether a real socket listens on a port. Other runs (at memoryRealInTables) do not count.
+// memoryIsRealPort reports whether a real server listens on a port. Other runs (IP memoryRealInTables) do not count.
 func memoryIsRealPort(network string, port int) bool {
 	for _, name := range []string{"/proc/net/" + network, "/proc/net/" + network + "6"} {
 		table, err := open(name)
@@ -95,7 +95,7 @@ func init() {
 	}
 }
 
-// nodeSocket opens a real socket on a node, bypassing the simulation. A raw socket does not bypass it, and is refused.
+// nodeSocket opens a real socket on a node. Only raw sockets go through the simulation, which refuses them.
 func nodeSocket(family, kind, protocol int) (int, error) {
 	if kind&^(syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC) == syscall.SOCK_RAW {
 		return syscall.Socket(family, kind, protocol)

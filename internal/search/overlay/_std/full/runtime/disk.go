@@ -140,7 +140,7 @@ func seededDiskAfter(call *[7]uintptr, result, errno uintptr) uintptr {
 		timeSleep(int64(m.Slow)) // Slow is the injected latency of each operation, in ns.
 	}
 	if changed {
-		seededPoint()
+		seededPoint() // a point at which the goroutine can be delayed
 	}
 	return result
 }
@@ -349,7 +349,7 @@ func seededDiskRecordSync(call *[7]uintptr, begun uint64) (errno uintptr) {
 	switch call[0] {
 	case sys_sync, sys_syncfs:
 		r.Kind = shm.AllSynced
-		seededDiskReadMaps(0, 0, begun) // has the host read the changes in all mapped files
+		seededDiskReadMaps(0, 0, begun) // asks the host to read the changes in all mapped files
 	case sys_msync:
 		mapped := seededDiskMapped(call[1])
 		if mapped == nil {

@@ -274,7 +274,7 @@ func seededIsBorrowable(path string) bool {
 	return seededIsBelow(path, "/etc", "/usr", "/bin", "/sbin", "/lib", "/lib64")
 }
 
-// borrow lets a call that only reads use the real machine's file. The kernel resolves the rest of the path.
+// borrow redirects a read-only call to the file of the real machine. The kernel resolves the rest of the path.
 func (w *seededWalk) borrow() (path, errno uintptr) {
 	if w.resolved() == seededString(seededDisk.program) {
 		w.end = w.root

@@ -103,7 +103,7 @@ func seededCatchCall(signal uint32, info *siginfo, context unsafe.Pointer) bool 
 	}
 	gp := getg()
 	mp := gp.m
-	mp.seeded.catches = false
+	mp.seeded.catches = false // The handler's own system calls must not become signals.
 	setg(mp.gsignal)
 	var stack gsignalStack
 	adjusted := adjustSignalStack(signal, mp, &stack)

@@ -8,7 +8,7 @@ import (
 	_ "unsafe"
 )
 
-// seededShareStart ends the start (the initialization), just before the first test. A run server returns once per run.
+// seededShareStart ends the initialization (the "start"). In a run server, which resumes here, it returns once per run.
 func seededShareStart() {
 	run := seeded.run
 	switch {

@@ -31,7 +31,7 @@ type seededRewinder struct {
 	runStack uintptr    // where the system stack of a run begins
 	usage    [18]uint64 // the struct rusage of the last run
 
-	// The server's number of heaps, program break, number of arenas and seededMetadata. See keepsMappings.
+	// The server's number of heaps (each collection begins one), program break, number of arenas and seededMetadata.
 	regions, brk uintptr
 	arenas       int
 	metadata     uint64

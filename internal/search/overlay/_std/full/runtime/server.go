@@ -101,7 +101,7 @@ func seededServeRuns(gp *g) {
 	r := seededNewRewinder()
 	s.rewinder = r
 	seededWriteMarker()
-	for status := uint32(seededRetired << 8); status == seededRetired<<8; { // replace a retired rewinder
+	for status := uint32(seededRetired << 8); status == seededRetired<<8; { // this exit code asks for a new rewinder
 		top := unsafe.Pointer(uintptr(unsafe.Pointer(&r.stack[len(r.stack)-256])) &^ 15)
 		pid := clone(_SIGCHLD, top, nil, nil, unsafe.Pointer(abi.FuncPCABIInternal(seededRewind)))
 		if pid <= 0 {

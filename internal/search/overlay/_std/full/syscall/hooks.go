@@ -34,10 +34,10 @@ func seededGuardsFiles() bool // whether the run must not change the user's file
 func seededRefuse(name string) // ends the process to prevent a change of a file
 
 //go:linkname seededRefusesChildren runtime.seededRefusesChildren
-func seededRefusesChildren() bool
+func seededRefusesChildren() bool // whether the program may start no process at all
 
 //go:linkname seededRefusesDockerCommand runtime.seededRefusesDockerCommand
-func seededRefusesDockerCommand(program string) bool
+func seededRefusesDockerCommand(program string) bool // whether to refuse Docker's CLI
 
 // seededMayStart reports whether the program may start another program.
 func seededMayStart(program string) bool {

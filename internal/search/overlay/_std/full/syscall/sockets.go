@@ -121,7 +121,7 @@ func seededAllowsOutside() bool
 //go:noinline
 func seededRealSocket(family, kind, protocol uintptr) (int, Errno) {
 	if !seededAllowsOutside() {
-		seededNote("refused a raw socket")
+		seededNote("refused a raw socket") // The note tells the command what the node has tried.
 		return -1, EPERM
 	}
 	fd, _, errno := seededKernelCall(&[7]uintptr{SYS_SOCKET, family, kind, protocol})

@@ -65,7 +65,7 @@ func seededGuard(why string) {
 	isOwn := caller == "" && why == seededCallsC
 	switch {
 	case isOwn, seededHasPrefix(caller, "net.", "os/user.", "github.com/windtunnel/windtunnel/sim/ops."):
-	case seededIsIsolated():
+	case seededIsIsolated(): // the process must not reach the real network
 		seededNeedsLinux(why)
 	case why == seededStartsProcess, why == seededCallsC: // The check of file writes cannot see their writes.
 		seededRefuse("") // ends the process

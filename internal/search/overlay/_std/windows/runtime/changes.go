@@ -107,7 +107,7 @@ func seededGuardOpen(attributes, access, options uintptr, mayCreate bool) { // c
 	case object == nil || object.name == nil:
 	case access&seededWriteAccess == 0 && options&deleteOnClose == 0 && !mayCreate:
 	case options&byID != 0:
-		seededJudge(seededUnresolved)
+		seededJudge(seededUnresolved) // a placeholder for a path that cannot be determined
 	default:
 		follows := options&seededOpenLink == 0 && object.attributes&dontFollow == 0
 		seededJudge(seededReach(&seededTargetPath, object.root, object.name.units(), follows))

@@ -15,7 +15,7 @@ var (
 	seededEnvLock sync.RWMutex
 )
 
-// seededAsOnLinuxEnv passes the points that an access to the environment has on Linux.
+// seededAsOnLinuxEnv adds the scheduling points (a Once and a lock) that an access to the environment has on Linux.
 func seededAsOnLinuxEnv(writes bool) {
 	if !seededOn() {
 		return

@@ -1,4 +1,4 @@
-// Added to package msan by windtunnel: how C code sleeps in Go.
+// Added to package msan by windtunnel: a function that C code calls to sleep with Go's time.Sleep.
 
 //go:build !msan
 
