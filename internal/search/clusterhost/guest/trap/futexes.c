@@ -1,5 +1,5 @@
 // Simulates futex(2), on which a guest's locks, condition variables and semaphores are built. A task is a thread of the
-// guest, self is the current task, and c->a has the arguments of the system call. A task's object is what it waits for.
+// guest, self is the current task, and c->a has the arguments of the system call.
 // world is the memory that the guest shares with the host.
 #include "calls.h"
 

@@ -49,7 +49,7 @@ _Noreturn void end_thread(int code) {
 		while (has_other_threads()) park(NEVER, AWAITS_CHILDREN);
 		KERNEL(exit_group, code);
 	}
-	if (process->waits_for == AWAITS_CHILDREN) process->state = READY; // object is what a task waits for
+	if (process->waits_for == AWAITS_CHILDREN) process->state = READY;
 	self->state = TASK_UNUSED;
 	end_turn_and_exit();
 }
