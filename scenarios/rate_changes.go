@@ -35,6 +35,7 @@ func rateChanges() *Scenario {
 			targetNodes(f, topo.Gate, topo.Manager(0), topo.Worker(0, 0), topo.Worker(0, 1))
 			f.Intensity = 3
 		},
+		// Reference compares the run with the reference model.
 		Invariants: []string{invariant.Reference, invariant.Conservation, invariant.NoStrayLoad, invariant.Liveness},
 		Sometimes: []string{
 			"a job was COMPLETED", "a restarted gate continued a job", "a successor was opened",

@@ -40,7 +40,8 @@ func TestOnlyALeaderKnowsItsJobs(t *testing.T) {
 
 // Each event maps the states that it changes to the next state. With workerAwaited, the attempt's worker has not
 // registered yet. With endQueried, the job has ended and the manager asks the worker for the outcome. With
-// remainderLeft, a part of the plan has not been run. The flag over says that the attempt can no longer run.
+// remainderLeft, a part of the plan has not been run. The flag over says that the attempt can no longer run. The gate
+// opens an attempt to let it run. In stateConfirming, a finished attempt waits until the gate has all its entries.
 func TestTheStateOfAnAttemptAfterEachEvent(t *testing.T) {
 	type changes map[attemptState]attemptState // the states that are not listed stay
 	for e, want := range [...]changes{

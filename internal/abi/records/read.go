@@ -14,7 +14,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
 )
 
-// counters has the layout of the fields at the beginning of shm.Records.
+// counters has the layout of the fields at the beginning of shm.Records. Completed counts the tests that have run to
+// their end, and Uses has a bit for each facility that the run has used.
 type counters struct{ EntriesLen, DumpLen, RaceLen, Deadlocked, Completed, Uses uint64 }
 
 var errDamaged = errors.New("they are damaged")

@@ -32,7 +32,7 @@ func TestAForkedServerRunsLikeAnExecutedServer(t *testing.T) {
 	needServers(t)
 	program, _ := Postgres(t, "")
 	executed := *program
-	executed.IgnoresProcessor = false // so that no fork server is used
+	executed.IgnoresProcessor = false // A program that may depend on its addresses or on cpuid gets no fork server.
 	want, _ := askPostgres(t, &executed, "a", nil)
 	for range 2 {
 		got, _ := askPostgres(t, program, "a", nil)

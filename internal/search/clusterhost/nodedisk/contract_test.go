@@ -49,6 +49,7 @@ func diskModels() []diskModel {
 	}
 }
 
+// crashNodeDisk cuts the power of a node's disk. A strict disk keeps only what POSIX promises, and not what ext4 adds.
 func crashNodeDisk(strict bool) func(require.TestingT, []diskCall, choice.Chooser) (_, _ map[string]string) {
 	return func(_ require.TestingT, calls []diskCall, chooser choice.Chooser) (before, after map[string]string) {
 		p := newProgram(strict) // simulates the system calls of a program on a node's disk

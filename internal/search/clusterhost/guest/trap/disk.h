@@ -92,14 +92,14 @@ long real_path_of(int fd, char into[PATH_MAX]);
 const char *guest_name(const char *real, enum layer *layer); // the guest's path for a real path
 const char *rest_below(const char *path, const char *folder); // what follows folder in path, or NULL
 
-// The folder of the test is read through a descriptor, because the user of guests may not enter the folders above it.
+// The folder of the test is read through a descriptor, because a guest's Unix user may not enter the folders above it.
 #define TEST_FOLDER "/proc/self/fd/1007"
 _Static_assert(OWN(TEST_FOLDER_FD) == 1007, "TEST_FOLDER names it");
 
 long look_below(struct path *p, bool follows); // looks in the lower layers for a path that the disk lacks
 bool is_of_kernel(const char *name); // the name is in one of the kernel's file systems
 bool is_listed_from_machine(const char *name); // a listing of this folder includes the real machine's files
-bool is_hidden_in_test(const char *name); // only some copies of the test's folder have this name
+bool is_hidden_in_test(const char *name); // __pycache__, which would make runs differ between checkouts
 int number_in(const char *name); // parses a name as a small number, or returns -1
 long open_in_library(const char *name, int flags);
 long prepare_folder(struct path *p); // makes sure that the disk has the folder of p
