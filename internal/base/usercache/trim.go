@@ -14,6 +14,9 @@ import (
 const (
 	maxBytes  = 2 << 30
 	maxUnused = 30 * 24 * time.Hour
+	// maxHeldBytes is the most that held entries count toward maxBytes. Trim cannot remove them, so without this cap
+	// they could leave no room for test binaries, and every search would link all of its packages again.
+	maxHeldBytes = maxBytes / 2
 	// lease is how long after its last use an entry counts as held, which keeps Trim from removing it. Hold renews the
 	// lease every minute. The lease is so much longer than that because a process may be suspended.
 	lease = 24 * time.Hour
@@ -59,7 +62,7 @@ type entry struct {
 }
 
 // Trim removes the entries that nobody has used for 30 days, and then the least recently used ones until the cache has
-// at most 2 GiB, or only held entries. After an error, a later call tries again.
+// at most 2 GiB, toward which held entries count at most 1 GiB. After an error, a later call tries again.
 func Trim() {
 	folder, err := Folder()
 	if err != nil {
@@ -98,22 +101,23 @@ func entriesOf(cache string) (entries []entry) {
 
 // excess returns the entries to remove.
 func excess(entries []entry, now time.Time) (remove []entry) {
-	var total int64
+	var total, heldBytes int64
 	var kept []entry
 	for _, e := range entries {
 		switch unused := now.Sub(e.used); {
 		case unused > maxUnused:
 			remove = append(remove, e)
-			continue
-		case !e.inPlace || unused > lease:
-			kept = append(kept, e)
+		case e.inPlace && unused <= lease:
+			heldBytes += e.bytes
+		default:
+			kept, total = append(kept, e), total+e.bytes
 		}
-		total += e.bytes
 	}
+	total += min(heldBytes, maxHeldBytes)
 	slices.SortFunc(kept, func(a, b entry) int {
 		return cmp.Or(cmp.Compare(min(b.bytes/smallBytes, 1), min(a.bytes/smallBytes, 1)), a.used.Compare(b.used))
 	})
-	for ; total > maxBytes && len(kept) > 0; kept = kept[1:] {
+	for ; total > maxBytes; kept = kept[1:] {
 		remove, total = append(remove, kept[0]), total-kept[0].bytes
 	}
 	return remove

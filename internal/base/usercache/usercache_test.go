@@ -89,7 +89,14 @@ func TestAllKindsOfEntriesShareOneSizeLimit(t *testing.T) {
 	latest := entry{"latest", half - 100, now, false}
 	require.Empty(t, excess([]entry{binary, overlay}, now))
 	require.Equal(t, []entry{overlay}, excess([]entry{latest, binary, overlay, small}, now), "the oldest large one")
-	require.Equal(t, []entry{latest, small}, excess([]entry{server, small, latest}, now), "the server may be in use")
+	require.Equal(t, []entry{binary}, excess([]entry{server, small, binary, latest}, now), "the server may be in use")
+}
+
+func TestHeldEntriesLeaveRoomForNewBinaries(t *testing.T) {
+	now := time.Now()
+	overlays := entry{path: "overlays", bytes: 2 * maxBytes, used: now.Add(-time.Hour), inPlace: true}
+	binary := entry{path: "binary", bytes: maxBytes / 4, used: now}
+	require.Empty(t, excess([]entry{overlays, binary}, now))
 }
 
 func TestTrimIsDueAfterAWhileOrALargeAddition(t *testing.T) {
