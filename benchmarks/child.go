@@ -64,5 +64,6 @@ func (r engineRun) inChild() (result engineResult, err error) {
 	if err != nil {
 		return result, fmt.Errorf("%s: %w", strings.TrimSpace(string(task)), err)
 	}
-	return result, json.Unmarshal(output, &result)
+	err = json.Unmarshal(output, &result)
+	return result, err
 }

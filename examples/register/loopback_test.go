@@ -28,7 +28,8 @@ func (f file) Load() (state register.State, err error) {
 	if err != nil {
 		return state, err
 	}
-	return state, json.Unmarshal(text, &state)
+	err = json.Unmarshal(text, &state)
+	return state, err
 }
 
 func (f file) Save(_ context.Context, state register.State) error {

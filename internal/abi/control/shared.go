@@ -46,5 +46,6 @@ func (t SharedTask) Variable() string {
 // AssignedShared returns the task of this process, if it exists only to compute a shared result.
 func AssignedShared() (t SharedTask, ok bool) {
 	text, ok := os.LookupEnv(SharedVariable)
-	return t, ok && json.Unmarshal([]byte(text), &t) == nil
+	ok = ok && json.Unmarshal([]byte(text), &t) == nil
+	return t, ok
 }

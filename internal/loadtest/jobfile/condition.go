@@ -72,7 +72,8 @@ func ParseCondition(text string) (c threshold.Condition, err error) {
 	if err := parseLimit(&c, limit); err != nil {
 		return c, fmt.Errorf("%s %w", limit, err)
 	}
-	return c, checkPossible(&c)
+	err = checkPossible(&c)
+	return c, err
 }
 
 // iterationPrefix before the name of a response time metric selects the duration of whole iterations instead.

@@ -111,7 +111,8 @@ func whyEnded(output string, notStarted error) string {
 // check.
 func Requested() (r Request, is bool) {
 	text := os.Getenv(requestVariable)
-	return r, text != "" && json.Unmarshal([]byte(text), &r) == nil
+	is = text != "" && json.Unmarshal([]byte(text), &r) == nil
+	return r, is
 }
 
 // Serve probes the scenarios, and ends the process. All runs share one bubble, because they may share timers.

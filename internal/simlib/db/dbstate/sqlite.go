@@ -25,7 +25,8 @@ func (h *Host) ReadSQLite(node string, maxBytes int, omitted []string) (content 
 	} else if err != nil {
 		return content, err
 	}
-	return content, json.Unmarshal(reply.Output, &content)
+	err = json.Unmarshal(reply.Output, &content)
+	return content, err
 }
 
 func (sqliteDialect) read(r *Reader, maxBytes int) sqlite.Content {
