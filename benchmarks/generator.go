@@ -27,9 +27,9 @@ const (
 
 // usage is what a command has used.
 type usage struct {
-	processor time.Duration // CPU time
-	memory    float64       // the peak resident memory, in MB
-	output    string
+	cpu    time.Duration
+	memory float64 // the peak resident memory, in MB
+	output string
 }
 
 // measureCommand runs a command to its end. To measure a pipeline, pass it as one command to sh.
@@ -45,7 +45,7 @@ func measureCommand(c *exec.Cmd) (u usage, err error) {
 		return u, fmt.Errorf("%s: %w: %s", filepath.Base(c.Path), err, problems.String())
 	}
 	state := c.ProcessState
-	u = usage{processor: state.UserTime() + state.SystemTime(), output: out.String()}
+	u = usage{cpu: state.UserTime() + state.SystemTime(), output: out.String()}
 	if used, ok := state.SysUsage().(*syscall.Rusage); ok {
 		u.memory = float64(used.Maxrss) / 1024 // Linux reports it in kB
 	}
@@ -96,7 +96,7 @@ func perRequest(c *exec.Cmd, pattern string) (float64, error) {
 	if n == 0 {
 		return 0, fmt.Errorf("%s sent nothing: %s", filepath.Base(c.Path), u.output)
 	}
-	return float64(u.processor) / n, nil
+	return float64(u.cpu) / n, nil
 }
 
 const sentByWindtunnel = `requests sent +([0-9]+)`

@@ -35,7 +35,7 @@ type history struct {
 func (p *runPlan) newHistory() history {
 	h := history{runPlan: p}
 	if p.has[largeData] {
-		h.transfer = time.Duration(p.shape.Datacenters) * 30 * time.Second // They share the link of the gate.
+		h.transfer = time.Duration(p.shape.Datacenters) * 30 * time.Second // The uploads share the gate's link.
 	}
 	return h
 }

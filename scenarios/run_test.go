@@ -219,6 +219,6 @@ func TestARunHasNoVerdictIfItsStatisticsLackReportedResponses(t *testing.T) {
 	require.Equal(t, 4, mustPlayPlan(t, 4, func(p *runPlan) {
 		p.target.Stalls = []load.Stall{{For: time.Hour}}
 		p.faults = []fault{faultAt(workerStall, 0.1, 17.5)}
-		p.faults[0].isReversed = true // It stalls the direction toward the client.
+		p.faults[0].isReversed = true // The fault stalls the direction toward the client.
 	}))
 }

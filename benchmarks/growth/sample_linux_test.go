@@ -63,7 +63,7 @@ func newSample(t *testing.T, shared *programs, folder string, n int) *sample {
 func (s *sample) close() {
 	s.cancel()
 	for _, p := range s.running {
-		_ = p.Wait() // It has been interrupted, or awaited before.
+		_ = p.Wait() // The process has been interrupted, or awaited before.
 	}
 	require.NoError(s, scratch.Remove(s.folder))
 }

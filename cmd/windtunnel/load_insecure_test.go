@@ -14,7 +14,7 @@ import (
 func TestASecretCrossesTheNetworkInTheClearOnlyWithTheFlag(t *testing.T) {
 	t.Setenv("KEY", "k7f3a9c1")
 	gate := start(t, "gate", "--listen", "127.0.0.1:0").address     // starts a gate as a child process
-	nonLoopback := strings.Replace(gate, "127.0.0.1", "0.0.0.0", 1) // It still leads to this machine.
+	nonLoopback := strings.Replace(gate, "127.0.0.1", "0.0.0.0", 1) // still an address of this machine
 	accounts := filepath.Join(t.TempDir(), "accounts.csv")
 	require.NoError(t, os.WriteFile(accounts, []byte("user,password\nann,k7f3a9c1\n"), 0o600))
 	for keys, hasSecret := range map[string]bool{

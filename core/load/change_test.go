@@ -134,8 +134,8 @@ func TestAnEngineFollowsChanges(t *testing.T) {
 		"a pause":             {open, []announced{{s, pause}, {5 * s, resume}}, seconds(0, 1, 2, 6, 7)},
 		"a pause to the end":  {open, []announced{{s, pause}}, seconds(0, 1, 2)},
 		"a rate ends a pause": {open, []announced{{s, pause}, {5 * s, faster}}, seconds(0, 1, 2, 6, 6.5, 7, 7.5)},
-		// In the next two cases, the engine learns of a change after its time. It then waits to make up for a request
-		// that it has sent in excess, or skips the requests that it has missed.
+		// In the next two cases, the engine learns of a change after its time. It then waits, because it has sent
+		// one request too many, or skips the requests that it has missed.
 		"late, it waits": {open, []announced{{3500 * ms, pause}, {5 * s, resume}}, seconds(0, 1, 2, 3, 7)},
 		"late, it skips": {
 			open, []announced{{s, pause}, {5 * s, resume}, {6800 * ms, faster}}, seconds(0, 1, 2, 6, 7, 7.5),

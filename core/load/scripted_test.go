@@ -270,8 +270,8 @@ func TestABrokenEngineRecordsItsSamplesBeforeItFails(t *testing.T) {
 	require.Len(t, l.samples, 3)
 }
 
-// Whenever a successor takes over a plan, its arrivals and the arrivals due before its start make up the whole plan. It
-// releases none of its arrivals in a burst.
+// Whenever a successor takes over a plan, its arrivals and the arrivals due before its start are the whole plan. The
+// successor releases none of its arrivals in a burst.
 func TestALaterAttemptRunsWhatIsDueFromThenOn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := assignment(rapid.Uint64Range(1, 100).Draw(t, "rate"), 2*time.Second)

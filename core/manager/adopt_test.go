@@ -183,7 +183,7 @@ func TestAWorkerThatDoesNotComeBackToARestartedManagerIsLost(t *testing.T) {
 		require.Len(r, s.nextRequests, 1)
 		waited := s.nextRequestAt[0].Sub(0)
 		require.GreaterOrEqual(r, waited, surelyStoppedAfter-100*time.Millisecond,
-			"until the worker has surely stopped")
+			"the manager waits until the worker must have stopped")
 		s.running = protocol.Running{Ended: true, State: protocol.EndCompleted}
 		s.sleep(time.Second)
 		require.Equal(r, uint32(3), s.runs[len(s.runs)-1].Stream.Attempt)

@@ -125,6 +125,6 @@ func TestATableOutOfBoundsIsRefused(t *testing.T) {
 
 	noise := make([]byte, 2*rows.MaxPacked)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
-	_, err = rows.Pack([]string{"a"}, [][]string{{string(noise)}, nil}, nil) // It must stop before the second row.
+	_, err = rows.Pack([]string{"a"}, [][]string{{string(noise)}, nil}, nil) // Pack must stop at the first row.
 	require.ErrorContains(t, err, "compress to more than 2097152 bytes")
 }

@@ -139,7 +139,7 @@ func TestResponsesAgreeWithTheDescription(t *testing.T) {
 	require.Len(t, wrong, 4, "the check itself must find each kind of violation")
 
 	checked := map[string]bool{}
-	d.saw = func(method, path string, response *http.Response, body []byte) { // It is called with each response.
+	d.saw = func(method, path string, response *http.Response, body []byte) { // called with each response
 		operation := described.operation(method, path)
 		want, known := described.Paths[operation][strings.ToLower(method)].Responses[strconv.Itoa(response.StatusCode)]
 		require.True(t, known, "%s %s has no status %d", method, path, response.StatusCode)

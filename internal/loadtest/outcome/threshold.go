@@ -172,7 +172,7 @@ func shares(r *protocol.JobResult, t threshold.Set, delay time.Duration) []resul
 		case l.Name == unwindowed:
 			l.Undecided, l.Cause = true, causeLate
 		case l.Name == failed && r.HasIterations() && !failures(requests.Applied.Errors()).Crossed:
-			l.Undecided, l.Cause = true, "refused_results" // It is not known how many requests those iterations had.
+			l.Undecided, l.Cause = true, "refused_results" // The refused iterations' requests are not counted.
 		case delay > t.SendLagP99 && (l.Name == notStarted || l.Name == failed && !fewest.Crossed):
 			l.Undecided, l.Cause = true, causeStall // After a stall, all requests that were due leave at once.
 		}

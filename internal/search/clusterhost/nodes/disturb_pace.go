@@ -26,7 +26,7 @@ type pace struct {
 }
 
 const (
-	// The labels of the choices that make up a pace.
+	// The labels of the choices that define a pace.
 	lengthLabel = "workload/length"
 	slotLabel   = "workload/slot"
 	focusLabel  = "workload/focus"

@@ -86,8 +86,8 @@ func TestFiguresOfSpeed(t *testing.T) {
 					virtual += requirePasses(t, run).Virtual
 				}
 			})
-			t.Logf("runs of %v: %.0f virtual seconds a second, %.0f a second of processor time; %.0f runs a minute; "+
-				"the host has %.0f %% of the processor time",
+			t.Logf("runs of %v: %.0f virtual seconds a second, %.0f a second of CPU time; %.0f runs a minute; "+
+				"the host has %.0f %% of the CPU time",
 				(virtual / measuredRuns).Round(time.Second), virtual.Seconds()/used.real.Seconds(),
 				virtual.Seconds()/used.totalCPU().Seconds(), float64(measuredRuns)/used.real.Minutes(),
 				100*used.host.Seconds()/used.totalCPU().Seconds())

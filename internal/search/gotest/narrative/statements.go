@@ -44,7 +44,7 @@ type Statement struct {
 	gotest.Place        // the sender's innermost line in the module of the test or program
 
 	Request int  `json:"-"` // the concurrent request that has sent it, from 1; 0 if unknown
-	Races   bool `json:"-"` // It is one of the two statements that most likely race; see dbwire.RacingPair.
+	Races   bool `json:"-"` // one of the two statements that most likely race; see dbwire.RacingPair.
 	Failed  bool `json:"-"`
 
 	message string // the failure's message; set only if the report shows the statement

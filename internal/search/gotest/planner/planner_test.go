@@ -176,7 +176,7 @@ func TestSecondFaultIsAimedAtWhatTheFirstHasRepeated(t *testing.T) {
 		for i := range 20 {
 			trigger := nodes.Trigger{Name: fmt.Sprint(i), Times: 1, Kinds: []string{"crash"}}
 			if i == 7 && len(plan.Aims) > 0 && plan.Aims[0].Trigger == "7" {
-				trigger.Times, trigger.Before = 2, 1 // It has happened twice, once before the aimed fault.
+				trigger.Times, trigger.Before = 2, 1 // twice in all, and once before the aimed fault
 			}
 			triggers = append(triggers, trigger)
 		}

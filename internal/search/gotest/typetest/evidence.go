@@ -113,7 +113,7 @@ func (s *subject) promise() promise {
 			concurrent++
 		}
 		isTested = isTested || m.isTestedConcurrently() && m.does(synchronizes)
-		if m.does(guards) { // It uses a lock or an atomic variable.
+		if m.does(guards) { // The method uses a lock or an atomic variable.
 			guarded++
 		}
 		if m.does(synchronizes) {

@@ -35,7 +35,7 @@ func init() {
 	route("dust", inTransaction("UPDATE shelves SET dusted = true WHERE id = "+next))
 	route("sweep", inTransaction("UPDATE shelves SET dusted = true WHERE id = "+next, // SKIP LOCKED does not explain this race.
 		"INSERT INTO cards SELECT count(*) FROM cards"))
-	http.HandleFunc("POST /quota", func(w http.ResponseWriter, _ *http.Request) { // It is correct.
+	http.HandleFunc("POST /quota", func(w http.ResponseWriter, _ *http.Request) { // a correct route
 		if rows("UPDATE books SET copies = copies - 1 WHERE copies > 0") == 0 {
 			w.WriteHeader(http.StatusTooManyRequests)
 		}
@@ -53,7 +53,7 @@ func init() {
 			}
 		}()
 	})
-	route("audited", func(*http.Request) { // It is correct, and does without its cache.
+	route("audited", func(*http.Request) { // a correct route that works without its cache
 		if cache, err := net.Dial("tcp", "localhost:6379"); err == nil {
 			cache.Close()
 		}

@@ -40,7 +40,7 @@ func main() {
 			rows("UPDATE books SET reminded = true")
 		}
 	})
-	route("visit", func(r *http.Request) { // It is correct, and stores what differs in each real run.
+	route("visit", func(r *http.Request) { // a correct route that stores other values in each real run
 		began := time.Now()
 		rows("SELECT FROM books")
 		rows("INSERT INTO visits VALUES ($1, inet_client_port(), $2, $3)",
@@ -57,7 +57,7 @@ func main() {
 		rows("INSERT INTO cards SELECT 7 WHERE NOT EXISTS (SELECT FROM cards)")
 	})
 	route("triple", func(*http.Request) { rows("UPDATE books SET copies = $1 * (SELECT max(copies) FROM books)", 3) })
-	route("queue", func(r *http.Request) { // It is correct, and takes a whole second only if it has to wait.
+	route("queue", func(r *http.Request) { // a correct route that takes a second if it has to wait
 		tx, began := must(db.Begin(r.Context())), time.Now()
 		must(tx.Exec(r.Context(), "SELECT FROM books FOR UPDATE"))
 		time.Sleep(600 * time.Millisecond)
@@ -66,7 +66,7 @@ func main() {
 	})
 	var members atomic.Int64
 	route("join", func(*http.Request) { rows("INSERT INTO cards VALUES ($1)", members.Add(1)) })
-	var closed atomic.Bool // It outlasts the group that sets it, and then hides the race of "double".
+	var closed atomic.Bool // stays set after its group, and then hides the race of "double"
 	route("buy", func(*http.Request) { rows("UPDATE books SET copies = copies + 1") })
 	route("close", func(*http.Request) { closed.Store(rows("SELECT FROM books") == rows("UPDATE books SET id = id")) })
 	route("open", func(*http.Request) { closed.Store(false) })

@@ -14,7 +14,7 @@ import (
 var address = "127.0.0.1:" + os.Getenv("PORT")
 
 func TestDial(t *testing.T) {
-	if beside, err := net.Listen("tcp6", ":"+os.Getenv("PORT")); err == nil { // It must not open the way.
+	if beside, err := net.Listen("tcp6", ":"+os.Getenv("PORT")); err == nil { // The IPv4 dial must still fail.
 		defer beside.Close()
 	}
 	if _, err := net.Dial("tcp", address); err == nil {
