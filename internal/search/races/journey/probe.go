@@ -15,7 +15,7 @@ type Gap struct {
 // request with other values.
 const (
 	addVariant    = "no variant could be derived: add a step that sends one"
-	approachLimit = "no repetition was refused: if the service has a quota, add steps that use up all but one of it"
+	approachLimit = "no repetition was refused: if the service has a limit, add steps that leave room for only one more"
 )
 
 // Probe is the result of trying a candidate for a group against the service, before the search.
