@@ -68,7 +68,6 @@ func TestCommonTestPatternsKeepTheirVerdicts(t *testing.T) {
 	for _, args := range searches {
 		t.Run(strings.ReplaceAll(args, "./", ""), func(t *testing.T) {
 			now := searchHabits(t, current, "--parallel 1 "+args)
-			require.Equal(t, now, searchHabits(t, current, "--parallel 3 "+args), "with several processes")
 			before := searchHabits(t, previous, "--parallel 1 "+args)
 			if change, isListed := changedHabits[args]; isListed {
 				require.NotEqual(t, before, now, "this reason no longer applies: %s", change.reason)
@@ -79,8 +78,12 @@ func TestCommonTestPatternsKeepTheirVerdicts(t *testing.T) {
 			} else {
 				require.Equal(t, before, now, "it differs from %s: fix that, or list it in changedHabits", previous)
 			}
-			t.Setenv("WINDTUNNEL_RUN_SERVER", "off")
-			require.Equal(t, now, searchHabits(t, current, "--parallel 1 "+args), "without the run server")
+			t.Run("other ways to run", func(t *testing.T) {
+				need.Full(t)
+				require.Equal(t, now, searchHabits(t, current, "--parallel 3 "+args), "with several processes")
+				t.Setenv("WINDTUNNEL_RUN_SERVER", "off")
+				require.Equal(t, now, searchHabits(t, current, "--parallel 1 "+args), "without the run server")
+			})
 		})
 	}
 }

@@ -13,15 +13,13 @@ import (
 	"github.com/windtunnel/windtunnel/sim/mutate"
 )
 
-const (
-	// observedTest is a test in internal/dev/e2e/deployed, whose nodes run the windtunnel binary.
-	observedTest = "TestNodesAreObservedUnderFaults"
-	raceSeeds    = 3 // the number of seeds below the test level "full"
-)
+// observedTest is a test in internal/dev/e2e/deployed, whose nodes run the windtunnel binary.
+const observedTest = "TestNodesAreObservedUnderFaults"
 
 func TestOurOwnBinaryHasNoDataRace(t *testing.T) {
+	need.Full(t) // Compiling the binary with the race detector takes minutes.
 	need.CC(t)
-	result, failed := searchForRaces(t, need.AtFull[uint64](raceSeeds, 100))
+	result, failed := searchForRaces(t, 100)
 	if node := result.Records.Node; node != nil {
 		t.Logf("%s has printed:\n%s", node.Name, node.Output)
 	}
@@ -42,7 +40,7 @@ func TestADroppedLockIsADataRace(t *testing.T) {
 	need.Full(t)
 	need.CC(t)
 	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -overlay="+mutated)
-	result, failed := searchForRaces(t, raceSeeds)
+	result, failed := searchForRaces(t, 3)
 	require.True(t, failed, "the mutant has survived")
 	require.NotNil(t, result.Records.Node, "%s", result.Output)
 	require.Regexp(t, `(?s)DATA RACE.*gate\.reportOf`, result.Records.Node.Output)
