@@ -111,7 +111,6 @@ func TestLockHandoverTakesFewStepsWithManyWaiters(t *testing.T) {
 		require.Nil(t, w.Run())
 		return int(w.step) / tasks
 	}
-	// maxWoken is the most waiters that an Unlock wakes.
-	require.Less(t, stepsPerTurn(choice.NewSeeded(1), 1000), 2*maxWoken)
+	require.Less(t, stepsPerTurn(choice.NewSeeded(1), 1000), 8)
 	require.Greater(t, stepsPerTurn(choice.NewReplayer(nil, nil), 100), 50, "a replayed run wakes all waiters")
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
-// locker is a lock that the World can observe. Unlock wakes the tasks that have waited longest. Which of them gets the
-// lock is a choice, and another task may take it before any of them, as with sync.Mutex.
+// locker is a lock that the World can observe. Unlock wakes the waiting tasks, and which of them gets the lock is a
+// choice. Another task may take the lock before any of them, as with sync.Mutex.
 type locker struct {
 	unlocked detector.Edge // tells the race detector that Unlock happens before the next Lock
 	env      *env
@@ -56,7 +56,7 @@ func (l *locker) Unlock() {
 	l.unlocked.Release()
 	woken := len(l.waiters)
 	if woken > maxWoken && w.boundsWakeUps() {
-		woken = maxWoken
+		woken = 1
 	}
 	for _, t := range l.waiters[:woken] {
 		w.wake(t, w.event)
@@ -65,7 +65,8 @@ func (l *locker) Unlock() {
 	l.waiters = l.waiters[woken:]
 }
 
-// maxWoken is the number of waiters that an Unlock wakes at most. All but one of them take a step only to wait again.
+// maxWoken is the number of waiters that an Unlock wakes at most, because all but one of them take a step only to wait
+// again. If more tasks wait, Unlock wakes the task that has waited longest, as sync.Mutex does.
 const maxWoken = 8
 
 // boundsWakeUps reports whether maxWoken applies, which it does under every seed. It is a recorded choice only so that
