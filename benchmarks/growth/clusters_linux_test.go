@@ -8,7 +8,7 @@ import (
 
 func clusterRows() []row {
 	return []row{
-		{"cluster/nodes", 4, searched("clusters", "Nodes")},
+		{"cluster/nodes", 6, searched("clusters", "Nodes")},
 		{"cluster/requests", 300, searched("clusters", "Requests")},
 		{"cluster/restarts", 4, searched("clusters", "Restarts")},
 		{"cluster/files", 150, searched("clusters", "Files")},
@@ -17,7 +17,7 @@ func clusterRows() []row {
 		{"cluster/postgres-statements", 30, withServer(need.Postgres, "clusters", "Postgres")},
 		{"cluster/mysql-statements", 100, withServer(need.MySQL, "clusters", "MySQL")},
 		{"with/redis-commands", 500, withServer(need.Redis, "searched", "Redis", "--with=redis")},
-		{"with/containers", 5, withServer(need.Redis, "searched", "Containers", "--with=docker")},
+		{"with/containers", 6, withServer(need.Redis, "searched", "Containers", "--with=docker")},
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // A measurement is repeated because a busy machine slows some of them.
-var rounds = flag.Int("rounds", 3, "how often a row is measured before its growth counts as too high")
+var rounds = flag.Int("rounds", 5, "how often a row is measured before its growth counts as too high")
 
 // row is one feature, and one dimension in which its input grows.
 type row struct {
@@ -53,7 +53,7 @@ func TestGrowth(t *testing.T) {
 	fmt.Fprintf(t.Output(), "%s\n\n%s%s", machine.Describe(), tableHead, table)
 }
 
-// costs measures a row, and again while it exceeds the limit. It returns the lowest cost at each size.
+// costs measures a row, and again while it exceeds the limit. It returns the median cost at each size.
 func (r row) costs(t *testing.T, shared *programs, limit float64) costs {
 	folder := t.TempDir()
 	at := func(n int) cost {
@@ -63,13 +63,13 @@ func (r row) costs(t *testing.T, shared *programs, limit float64) costs {
 		require.Positive(t, s.cost.cpu, "the row has measured nothing")
 		return s.cost
 	}
-	c := costs{size: r.size, start: at(1), usual: at(r.size), large: at(factor * r.size)}
-	if c.isStartCold() {
-		c.start = c.start.atMost(at(1))
+	round := func() costs { return costs{r.size, at(1), at(r.size), at(factor * r.size)} }
+	all := []costs{round()}
+	if all[0].isStartCold() {
+		all[0].start = all[0].start.atMost(at(1))
 	}
-	for round := 1; round < *rounds && len(c.excess(limit)) > 0; round++ {
-		c.start, c.usual = c.start.atMost(at(1)), c.usual.atMost(at(r.size))
-		c.large = c.large.atMost(at(factor * r.size))
+	for len(all) < *rounds && len(medians(all).excess(limit)) > 0 {
+		all = append(all, round(), round()) // two at a time, so that there is a middle one
 	}
-	return c
+	return medians(all)
 }

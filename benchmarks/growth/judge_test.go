@@ -2,6 +2,7 @@ package growth
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -33,6 +34,27 @@ func (c cost) atMost(other cost) cost {
 type costs struct {
 	size                int  // the usual size; at least 2
 	start, usual, large cost // at the sizes 1, size and factor*size
+}
+
+// medians returns the median of each figure over an odd number of rounds. The lowest figures would overstate the
+// growth, because a short measurement can fall into a quiet moment of the machine, and a long one cannot.
+func medians(rounds []costs) costs {
+	median := func(of func(costs) cost) cost {
+		var cpu []time.Duration
+		var memory []float64
+		for _, r := range rounds {
+			cpu, memory = append(cpu, of(r).cpu), append(memory, of(r).memory)
+		}
+		slices.Sort(cpu)
+		slices.Sort(memory)
+		return cost{cpu[len(rounds)/2], memory[len(rounds)/2]}
+	}
+	return costs{
+		size:  rounds[0].size,
+		start: median(func(c costs) cost { return c.start }),
+		usual: median(func(c costs) cost { return c.usual }),
+		large: median(func(c costs) cost { return c.large }),
+	}
 }
 
 func (c costs) cpuGrowth() float64 {
@@ -93,6 +115,14 @@ func TestAFixedCostDoesNotHideQuadraticGrowth(t *testing.T) {
 		assert.Less(t, square.large.cpu, 3*square.usual.cpu)
 		assert.Len(t, square.excess(maxGrowth), 2, "size %d", size)
 	}
+}
+
+func TestOneOutlierNeitherFailsNorPassesARow(t *testing.T) {
+	round := func(usual, large time.Duration) costs {
+		return costs{100, cost{}, cost{cpu: usual * time.Second}, cost{cpu: large * time.Second}}
+	}
+	assert.Empty(t, medians([]costs{round(1, 20), round(2, 20), round(2, 40)}).excess(maxGrowth))
+	assert.NotEmpty(t, medians([]costs{round(2, 40), round(2, 20), round(4, 40)}).excess(maxGrowth))
 }
 
 func TestNoiseIsNoGrowth(t *testing.T) {

@@ -16,7 +16,7 @@ func searchRows() []row {
 			s.searchModule(0)
 		}},
 		{"test/tests", 100, func(s *sample) { s.writeTests("p", s.n, passingTest); s.searchModule(0) }},
-		{"test/repository-files", 1000, func(s *sample) {
+		{"test/repository-files", 4000, func(s *sample) {
 			s.writeTests("p", 1, `func Test%[1]d(t *testing.T) { os.WriteFile("out", nil, 0o600) }`)
 			for i := range s.n {
 				s.write(fmt.Sprintf("assets/%d/%d.txt", i/100, i), "", 100, "%d %d\n", "")

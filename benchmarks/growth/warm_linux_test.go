@@ -22,7 +22,7 @@ func TestASearchOfUnchangedPackagesBeginsInHalfTheTimeOfGoTest(t *testing.T) {
 	}
 	lowest := func(start func() *process) (least cost) {
 		start().exits(0) // This fills the caches.
-		for round := range *rounds {
+		for round := range 3 {
 			s.cost = cost{}
 			if start().measure(0); round == 0 || s.cost.cpu < least.cpu {
 				least = s.cost
