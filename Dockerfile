@@ -1,5 +1,5 @@
 # windtunnel in a container: docker build -t windtunnel .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

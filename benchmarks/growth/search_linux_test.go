@@ -55,7 +55,7 @@ func searchRows() []row {
 }
 
 const (
-	goMod       = "module example.com/shop\n\ngo 1.26.0\n"
+	goMod       = "module example.com/shop\n\ngo 1.27.0\n"
 	passingTest = "func Test%[1]d(t *testing.T) { done := make(chan int); go close(done); <-done }"
 	// race begins a test whose second goroutine overtakes the first in some schedules.
 	race = "func Test%[1]d(t *testing.T) { c := make(chan int, 2); " +

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -154,9 +153,7 @@ func TestAFailureOfMachineModel4ReplaysIdentically(t *testing.T) {
 	enterModule(t, "../../.ci/arm64/testdata/travel")
 	code, out := testCommandLine(t, "test", "--replay", "fourth-model.json")
 	require.Equal(t, exitcode.Failed, code, out)
-	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
-		require.Contains(t, out, "replayed: identical")
-	}
+	require.Contains(t, out, "replayed: identical")
 }
 
 func TestAFailureOfReleasedWorkloadsReplaysIdentically(t *testing.T) {
@@ -164,10 +161,8 @@ func TestAFailureOfReleasedWorkloadsReplaysIdentically(t *testing.T) {
 	enterModule(t, "../../testdata/released/e6bd2031/workloads")
 	_, out := testCommandLine(t, "test", "--replay", "failure.json")
 	require.Contains(t, out, "replayed: ")
-	if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
-		require.Contains(t, out, "replayed: identical", "has sim/cluster, or sim/check under it, gained a lock, "+
-			"or a message of package control a field? Each adds scheduling points: see the comment of package overlay")
-	}
+	require.Contains(t, out, "replayed: identical", "has sim/cluster, or sim/check under it, gained a lock, "+
+		"or a message of package control a field? Each adds scheduling points: see the comment of package overlay")
 }
 
 // The module has the failure files of an ordinary test and of a cluster test, and lists both failures as accepted.

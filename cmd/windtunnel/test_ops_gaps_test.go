@@ -2,7 +2,6 @@ package main
 
 import (
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -27,8 +26,6 @@ func TestUncheckedOperationsOfTypesAreReportedBesideAFailure(t *testing.T) {
 	require.NotContains(t, out, "Ping")
 
 	// A failure file of an older release must still replay. Another Go release may change the schedule.
-	if strings.HasPrefix(runtime.Version(), "go1.26") {
-		_, out = testCommandLine(t, "test", "--replay", released)
-		require.Contains(t, out, "replayed: identical", "has sim/ops gained a scheduling point?")
-	}
+	_, out = testCommandLine(t, "test", "--replay", released)
+	require.Contains(t, out, "replayed: identical", "has sim/ops gained a scheduling point?")
 }

@@ -21,7 +21,7 @@ func TestBugsOfTypesAreFoundByTheirOperations(t *testing.T) {
 	require.NoError(t, err)
 	module := t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/ops")))
-	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
+	workspace := fmt.Sprintf("go 1.27.0\n\nuse .\n\nuse %q\n", root)
 	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
 	t.Chdir(module)
 

@@ -26,7 +26,7 @@ func enterModule(t *testing.T, folder string) {
 		text := fmt.Sprintf("module example.com/%s\n\ngo 1.26.0\n", filepath.Base(folder))
 		require.NoError(t, os.WriteFile(filepath.Join(module, "go.mod"), []byte(text), 0o600))
 	}
-	workspace := fmt.Sprintf("go 1.26.0\n\nuse .\n\nuse %q\n", root)
+	workspace := fmt.Sprintf("go 1.27.0\n\nuse .\n\nuse %q\n", root)
 	require.NoError(t, os.WriteFile(filepath.Join(module, "go.work"), []byte(workspace), 0o600))
 	t.Chdir(module)
 }

@@ -5,8 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -37,9 +35,7 @@ func TestAFailureWithDelayedFileOperationsReplaysOnEachFileSystem(t *testing.T) 
 		}
 		t.Setenv("TMPDIR", folder)
 		out := search(exitcode.Failed, "--replay", "file-points.json")
-		if strings.HasPrefix(runtime.Version(), "go1.26") { // Another Go release may change the schedule.
-			require.Contains(t, out, "replayed: identical", folder)
-		}
+		require.Contains(t, out, "replayed: identical", folder)
 	}
 }
 

@@ -48,8 +48,7 @@ func (t *term) register(from core.Address, in *protocol.ManagerHello, r rpc.Resp
 // then it is the boot id of the leading manager, which the sender may now replace.
 func (t *term) answerHello(from core.Address, in *protocol.ManagerHello, r rpc.Responder, outlived uint64) {
 	answer, unstored, err := t.admitManager(r.Caller(), in, outlived)
-	var rival rivalError
-	if errors.As(err, &rival) {
+	if rival, ok := errors.AsType[rivalError](err); ok {
 		registration.Pinger{Env: t.env, Node: t.node, Timeout: t.config.DispatchTimeout}.IfAlive(t.ctx, r, func() {
 			if t.ctx.Err() != nil || !t.holdsLease() {
 				r.Fail(rpc.Errorf(rpc.StandBy, "%v", errLeaseEnded))

@@ -419,8 +419,7 @@ func TestAJobForAllDatacentersWaitsForTheDatacentersInTheLedger(t *testing.T) {
 			} else {
 				waited := time.Second
 				for range 8 { // A client makes up to ten attempts.
-					var busy *rpc.RemoteError
-					if errors.As(err, &busy) {
+					if busy, ok := errors.AsType[*rpc.RemoteError](err); ok {
 						s.sleep(busy.RetryAfter)
 						waited += busy.RetryAfter
 						s.register(7)

@@ -137,8 +137,7 @@ func (relayer) Fail(error) {}
 
 // detailOf returns the text of a response without its code.
 func detailOf(err error) string {
-	var answer *rpc.RemoteError
-	if errors.As(err, &answer) {
+	if answer, ok := errors.AsType[*rpc.RemoteError](err); ok {
 		return answer.Detail
 	}
 	return err.Error()

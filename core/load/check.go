@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -112,10 +113,8 @@ func (t Target) validateChecks() error {
 		if err := filled[i].validate(); err != nil {
 			return err
 		}
-		for _, other := range t.Checks[:i] {
-			if other == k {
-				return invalid(k.Key(), quote(k.Want), "each check once")
-			}
+		if slices.Contains(t.Checks[:i], k) {
+			return invalid(k.Key(), quote(k.Want), "each check once")
 		}
 	}
 	return nil

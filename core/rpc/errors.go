@@ -87,8 +87,7 @@ type CallError struct {
 func (e *CallError) Error() string {
 	switch cause := e.Cause.(type) { //nolint:errorlint // a wrapper's text must be kept
 	case *core.SendError:
-		var unreachable *core.UnreachableError
-		if errors.As(cause, &unreachable) {
+		if unreachable, ok := errors.AsType[*core.UnreachableError](cause); ok {
 			return unreachable.Error()
 		}
 		return fmt.Sprintf("call %s of %s: %v", e.Method, e.To, cause.Cause)

@@ -1,6 +1,6 @@
 # All that `windtunnel test` needs: Go, a C compiler, PostgreSQL, MariaDB and Redis. See docs/start/platforms.md.
 # The Dockerfile in the root of the repository is that of the load tester.
-FROM golang:1.26-bookworm
+FROM golang:1.27-bookworm
 
 # The base image forbids other toolchains. A module that requires one gets it, as it does outside the container.
 ENV GOTOOLCHAIN=auto

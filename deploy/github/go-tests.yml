@@ -24,7 +24,7 @@ jobs:
           fetch-depth: 2 # HEAD^ is the branch into which a pull request is merged
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26" # windtunnel needs it; your go.mod may name an earlier one
+          go-version: "1.27" # windtunnel needs it; your go.mod may name an earlier one
           cache: false # the next step keeps more
       - uses: actions/cache@v4
         with:

@@ -26,7 +26,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26" # windtunnel needs it; your go.mod may name an earlier one
+          go-version: "1.27" # windtunnel needs it; your go.mod may name an earlier one
       - run: go install "github.com/windtunnel/windtunnel/cmd/windtunnel@$RELEASE_OF_WINDTUNNEL"
       - uses: actions/cache/restore@v4
         with:
@@ -56,7 +56,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version: "1.26" # windtunnel needs it; your go.mod may name an earlier one
+          go-version: "1.27" # windtunnel needs it; your go.mod may name an earlier one
       - run: go install "github.com/windtunnel/windtunnel/cmd/windtunnel@$RELEASE_OF_WINDTUNNEL"
       - uses: actions/cache/restore@v4
         with:

@@ -8,7 +8,7 @@
 #
 # Replace the image, in both files, by one with Go, windtunnel and your module as its working directory:
 #
-#     FROM golang:1.26
+#     FROM golang:1.27
 #     RUN useradd --create-home --uid 65532 search
 #     USER 65532
 #     RUN go install github.com/windtunnel/windtunnel/cmd/windtunnel@cd3ad208

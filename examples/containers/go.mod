@@ -1,14 +1,14 @@
 module github.com/windtunnel/windtunnel/examples/containers
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/lib/pq v1.12.3
-	github.com/moby/moby/api v1.56.1
+	github.com/moby/moby/api v1.57.1
 	github.com/stretchr/testify v1.12.1
 	github.com/testcontainers/testcontainers-go v0.45.0
 	github.com/testcontainers/testcontainers-go/modules/postgres v0.45.0
-	go.yaml.in/yaml/v3 v3.0.5
+	go.yaml.in/yaml/v3 v3.0.6
 )
 
 require (

@@ -1,6 +1,6 @@
 module github.com/windtunnel/windtunnel/benchmarks/libraries/asynq
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/hibiken/asynq v0.26.0
@@ -15,7 +15,7 @@ require (
 	github.com/redis/go-redis/v9 v9.14.1 // indirect
 	github.com/robfig/cron/v3 v3.0.1 // indirect
 	github.com/spf13/cast v1.10.0 // indirect
-	golang.org/x/sys v0.49.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 	golang.org/x/time v0.14.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )

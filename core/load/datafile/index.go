@@ -63,8 +63,7 @@ func Index(path string, options Options) (rows.Table, error) {
 
 // withoutPath returns the cause of an error of package os, without the file's path.
 func withoutPath(err error) error {
-	var reason *os.PathError
-	if errors.As(err, &reason) {
+	if reason, ok := errors.AsType[*os.PathError](err); ok {
 		return reason.Err
 	}
 	return err

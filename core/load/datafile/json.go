@@ -73,8 +73,7 @@ func parseJSON(text string) (*File, error) {
 
 // errorOffset returns the byte offset of an error: the offset in a json.SyntaxError, or else the decoder's position.
 func errorOffset(decoder *json.Decoder, err error) int64 {
-	var syntax *json.SyntaxError
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return syntax.Offset
 	}
 	return decoder.InputOffset()

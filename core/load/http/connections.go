@@ -129,8 +129,7 @@ func (c *Client) dialTCP(ctx context.Context, address string, to *stats.Phases) 
 			to.Lookup += begun.Sub(lookupBegan)
 		},
 	}), "tcp", address)
-	var unknown *net.DNSError
-	if !errors.As(err, &unknown) {
+	if _, ok := errors.AsType[*net.DNSError](err); !ok {
 		to.Connect += c.env.Now().Sub(begun)
 	}
 	return tcp, err

@@ -7,7 +7,7 @@ import (
 
 // Releases returns a toolchain name for each release of Go with which windtunnel is tested, the oldest first. Other
 // patch versions of the same releases are accepted.
-func Releases() []string { return []string{"go1.26.8", "go1.27.3"} }
+func Releases() []string { return []string{"go1.27.3"} }
 
 // Newest returns the last of the Releases.
 func Newest() string {
@@ -30,12 +30,11 @@ func Remedy(toolchain string) string {
 	return "set GOTOOLCHAIN=" + Newest()
 }
 
-// ReleaseNames lists the Releases for people, as in "Go 1.26 and 1.27".
+// ReleaseNames lists the Releases for people, as in "Go 1.27 and 1.28".
 func ReleaseNames() string {
 	var names []string
 	for _, release := range Releases() {
 		names = append(names, strings.TrimPrefix(version.Lang(release), "go"))
 	}
-	last := len(names) - 1
-	return "Go " + strings.Join(names[:last], ", ") + " and " + names[last]
+	return "Go " + strings.Join(names, " and ")
 }

@@ -34,7 +34,7 @@ func TestRareBranchesAreListedAndHaveOnePlaceEach(t *testing.T) {
 				return true
 			}
 			point, _ := strconv.Unquote(literal.Value) // a literal that compiles can be unquoted
-			folder := strings.Split(point, "/")[0]
+			folder, _, _ := strings.Cut(point, "/")
 			if folder == "retry" {
 				// The code of these branches is in package rpc, but their names begin with "retry" in stored runs.
 				folder = "rpc"

@@ -203,8 +203,7 @@ func handshakeError(to string, err error, after time.Duration) error {
 
 // joinError returns the error of a request without a response.
 func joinError(to string, err error) error {
-	var call *os.SyscallError
-	if errors.As(err, &call) {
+	if call, ok := errors.AsType[*os.SyscallError](err); ok {
 		err = call.Err // without the address, which the text has already
 	}
 	return fmt.Errorf("no certificate from %s: %w", to, err)

@@ -139,8 +139,7 @@ func shellLine(text string) (line *commandLine, err error) {
 
 // withReason adds to an error of shell expansion why a job file cannot express the word.
 func withReason(err error) error {
-	var command expand.UnexpectedCommandError
-	if errors.As(err, &command) {
+	if _, ok := errors.AsType[expand.UnexpectedCommandError](err); ok {
 		return errors.New("it has another command in $( ): put what that prints into a variable, or write it here")
 	}
 	return err

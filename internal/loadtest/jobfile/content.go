@@ -121,8 +121,7 @@ func jsonText(path string, n yamlfile.Node) (body []byte, typed bool, err error)
 		return []byte(text), false, nil
 	}
 	data, err := n.JSON()
-	var mistake *Error
-	if errors.As(err, &mistake) {
+	if mistake, ok := errors.AsType[*Error](err); ok {
 		mistake.Key = strings.TrimSuffix(join(path, mistake.Key), ".")
 	}
 	return data, true, err

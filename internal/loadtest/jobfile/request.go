@@ -111,12 +111,10 @@ func (r Request) Job() (*Job, error) {
 
 // nameFlag replaces the key in an error by its flag.
 func nameFlag(err error) error {
-	var inFile *Error
-	var inSpec *jobspec.Error
 	field, text := "", err.Error()
-	if errors.As(err, &inFile) {
+	if inFile, ok := errors.AsType[*Error](err); ok {
 		field, text = inFile.Key, inFile.Text
-	} else if errors.As(err, &inSpec) {
+	} else if inSpec, ok := errors.AsType[*jobspec.Error](err); ok {
 		field, text = inSpec.Field, inSpec.Text
 	}
 	for _, f := range requestFlags {

@@ -121,8 +121,7 @@ func (e *Exporter) sendFinal() {
 
 // say reports a problem, unless it was reported before.
 func (e *Exporter) say(err error) {
-	var withURL *url.Error // unwrapped below, or the message would name the URL twice
-	if errors.As(err, &withURL) {
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
 		err = withURL.Err
 	}
 	if !slices.Contains(e.said, err.Error()) && len(e.said) < 10 {

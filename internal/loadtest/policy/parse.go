@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -91,10 +92,8 @@ func (p *Policy) addTeam(name string, of yamlfile.Node) error {
 	}
 	for _, client := range t.clients {
 		for _, other := range p.teams {
-			for _, known := range other.clients {
-				if known == client {
-					return of.Errorf(path+"clients", "%s is in team %s already", client, other.rights.Group)
-				}
+			if slices.Contains(other.clients, client) {
+				return of.Errorf(path+"clients", "%s is in team %s already", client, other.rights.Group)
 			}
 		}
 	}

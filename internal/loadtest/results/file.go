@@ -60,8 +60,7 @@ func Read(path string) (*Document, error) {
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			var cause *fs.PathError
-			if errors.As(err, &cause) {
+			if cause, ok := errors.AsType[*fs.PathError](err); ok {
 				err = cause.Err
 			}
 			return nil, fmt.Errorf("%s: %w", path, err)

@@ -9,8 +9,6 @@ import (
 	"path"
 	"slices"
 	"strconv"
-
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // Declared is a call in the source that declares an assertion, or a check of package sim/cluster.
@@ -29,7 +27,7 @@ func declaredIn(name string, text []byte) []Declared {
 		return nil
 	}
 	positions := token.NewFileSet()
-	file, err := gotool.ParseFile(positions, name, text, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(positions, name, text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil // the file was changed after the build
 	}

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // listedFields names the fields of listedPackage for go list.
@@ -66,7 +64,7 @@ func (g importGraph) readSources(root string) {
 
 // literalWords returns the pathWords of the string literals in a Go file, except its import paths.
 func literalWords(file string) (words []string, err error) {
-	syntax, err := gotool.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+	syntax, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"go/ast"
+	"go/parser"
 	"go/token"
 	"io/fs"
 	"maps"
@@ -32,7 +33,7 @@ func withPoints(text []byte) []byte {
 		return nil
 	}
 	positions := token.NewFileSet()
-	file, err := gotool.ParseFile(positions, "", text, 0)
+	file, err := parser.ParseFile(positions, "", text, 0)
 	if err != nil {
 		return gotool.Unbuildable(text, err) // a text that is sure to fail the build
 	}

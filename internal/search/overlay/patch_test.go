@@ -83,7 +83,7 @@ func TestPatchesFitTheToolchain(t *testing.T) {
 	for original, changed := range list.Replace {
 		require.True(t, strings.HasPrefix(original, o.Toolchain.Root), original)
 		if strings.HasSuffix(changed, ".go") {
-			_, err := gotool.ParseFile(token.NewFileSet(), changed, nil, parser.SkipObjectResolution)
+			_, err := parser.ParseFile(token.NewFileSet(), changed, nil, parser.SkipObjectResolution)
 			require.NoError(t, err)
 		}
 	}

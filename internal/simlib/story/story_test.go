@@ -134,8 +134,8 @@ func TestColumnsLineUp(t *testing.T) {
 	}
 	columns := map[int]bool{}
 	for line := range strings.Lines(s.Text()) {
-		if at := strings.Index(line, "  x"); at >= 0 {
-			columns[len([]rune(line[:at]))] = true
+		if before, _, ok := strings.Cut(line, "  x"); ok {
+			columns[len([]rune(before))] = true
 		}
 	}
 	assert.Len(t, columns, 1)

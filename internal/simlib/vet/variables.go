@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/token"
 	"go/types"
+	"slices"
 )
 
 // checkPackageVariables checks a file's package variables. It allows sentinels and tables that nobody writes.
@@ -112,10 +113,8 @@ func (v *checker) onlyReads(use ast.Expr, stack []ast.Node) bool {
 		case *ast.IncDecStmt:
 			return false
 		case *ast.AssignStmt:
-			for _, lhs := range parent.Lhs {
-				if lhs == use {
-					return false
-				}
+			if slices.Contains(parent.Lhs, use) {
+				return false
 			}
 			return v.copies(use)
 		case *ast.RangeStmt:

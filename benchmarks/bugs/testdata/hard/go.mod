@@ -1,6 +1,6 @@
 module example.com/hard
 
-go 1.26.0
+go 1.27.0
 
 require github.com/windtunnel/windtunnel v0.0.0
 

@@ -93,9 +93,8 @@ func (c *Console) ExitCode(err error) int {
 	if err == nil {
 		return exitcode.OK
 	}
-	var e *exitcode.Error
 	code := exitcode.NotStarted
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*exitcode.Error](err); ok {
 		code, err = e.Code, e.Err
 	}
 	if err != nil {

@@ -56,8 +56,7 @@ func (r *RunCommand) checkSearch(job *jobfile.Job) error {
 	if err == nil && !slices.ContainsFunc(job.Thresholds.Conditions, findrate.CountsErrors) {
 		err = job.Require([]string{findrate.FewErrors}) // an overloaded target may refuse requests fast
 	}
-	var mistake *jobspec.Error
-	if errors.As(err, &mistake) {
+	if mistake, ok := errors.AsType[*jobspec.Error](err); ok {
 		err = errors.New(mistake.Text)
 	}
 	for i := range job.Thresholds.Conditions {

@@ -87,8 +87,7 @@ func withoutLeader(gates core.Address, err error, format string, args ...any) st
 
 // withoutCall returns a network error without the name of the system call: "connection refused".
 func withoutCall(err error) string {
-	var number syscall.Errno
-	if errors.As(err, &number) {
+	if number, ok := errors.AsType[syscall.Errno](err); ok {
 		return errno.Text(number)
 	}
 	return err.Error()

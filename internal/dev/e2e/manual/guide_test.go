@@ -60,7 +60,7 @@ func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
 // newModule returns the folder of a module without requirements, for a page that starts in the reader's own module.
 func newModule(t *testing.T, name string) string {
 	folder := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte("module "+name+"\n\ngo 1.26\n"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "go.mod"), []byte("module "+name+"\n\ngo 1.27\n"), 0o600))
 	return folder
 }
 

@@ -97,7 +97,7 @@ type project struct {
 func newProject(t *testing.T, from, command, library string) project {
 	p := project{t, t.TempDir(), commandOf(t, command)}
 	p.copy(from, ".")
-	p.write("go.work", fmt.Sprintf("go 1.26.0\nuse .\nuse %q\n", sourceOf(t, library)))
+	p.write("go.work", fmt.Sprintf("go 1.27.0\nuse .\nuse %q\n", sourceOf(t, library)))
 	return p
 }
 

@@ -110,9 +110,7 @@ func TestStoredFailuresWithFileStepsAndRacingTasksReplay(t *testing.T) {
 		p := newProject(t, stored("ce261851", c.folder), current, current)
 		out := p.expect(exitcode.Failed, "replay", p.onlyFile("testdata/failures/"+c.file))
 		require.Contains(t, out, c.want)
-		if strings.HasPrefix(runtime.Version(), "go1.26") { // Another release may move the schedule.
-			require.Contains(t, out, "replayed: identical")
-		}
+		require.Contains(t, out, "replayed: identical")
 	}
 }
 

@@ -122,7 +122,7 @@ func (in instrumenter) addFile(path string) (file, error) {
 		return f, nil //nolint:nilerr // the compiler cannot read it either, and says so
 	}
 	positions := token.NewFileSet()
-	syntax, err := gotool.ParseFile(positions, path, original, parser.SkipObjectResolution)
+	syntax, err := parser.ParseFile(positions, path, original, parser.SkipObjectResolution)
 	if err != nil {
 		return f, in.replaceFile(path, gotool.Unbuildable(original, err))
 	}

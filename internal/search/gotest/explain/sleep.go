@@ -8,7 +8,6 @@ import (
 	"go/token"
 	"slices"
 
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/process/portable"
 )
 
@@ -97,7 +96,7 @@ type insertion struct {
 // insert returns the source file with the sleep. No line moves.
 func (s sleep) insert(text []byte) ([]byte, error) {
 	files := token.NewFileSet()
-	file, err := gotool.ParseFile(files, "", text, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(files, "", text, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
 
@@ -52,7 +51,7 @@ type selectCase struct {
 // selectCases returns the cases of the select statement that begins at a line, or has a case there.
 func selectCases(path string, line int) (cases []selectCase) {
 	files := token.NewFileSet()
-	file, err := gotool.ParseFile(files, path, nil, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/overlay"
 )
@@ -61,7 +60,7 @@ func (t storyteller) isThin(f overlay.Frame) bool {
 
 func thinLinesOf(path string) map[int]bool {
 	lines, files := map[int]bool{}, token.NewFileSet()
-	file, err := gotool.ParseFile(files, path, nil, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(files, path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return lines
 	}

@@ -6,8 +6,6 @@ import (
 	"go/parser"
 	"go/token"
 	"slices"
-
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 )
 
 // probe is a statement that runs when a line is reached.
@@ -20,7 +18,7 @@ type probe struct {
 // probe whether it was inserted: a probe for a line outside of all functions is not.
 func insert(source []byte, imports string, probes []probe) (changed []byte, placed []bool, err error) {
 	positions := token.NewFileSet()
-	syntax, err := gotool.ParseFile(positions, "", source, parser.SkipObjectResolution)
+	syntax, err := parser.ParseFile(positions, "", source, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, nil, err
 	}

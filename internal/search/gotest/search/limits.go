@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/verdict"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/account"
@@ -82,7 +81,7 @@ func hasCall(folder, suffix, function string) bool {
 		if err != nil || !strings.Contains(string(text), function) {
 			return false
 		}
-		file, err := gotool.ParseFile(token.NewFileSet(), entry.Name(), text, parser.SkipObjectResolution)
+		file, err := parser.ParseFile(token.NewFileSet(), entry.Name(), text, parser.SkipObjectResolution)
 		return err == nil && slices.ContainsFunc(slices.Collect(ast.Preorder(file)), func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			return ok && types.ExprString(call.Fun) == function

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
@@ -61,7 +60,7 @@ func linesOf(file, text string) (lines []settings.Line) {
 		lines = append(lines, settings.Line{File: file, Number: len(lines) + 1, Text: line})
 	}
 	positions := token.NewFileSet()
-	syntax, err := gotool.ParseFile(positions, file, []byte(text), parser.SkipObjectResolution)
+	syntax, err := parser.ParseFile(positions, file, text, parser.SkipObjectResolution)
 	if err != nil {
 		return lines
 	}

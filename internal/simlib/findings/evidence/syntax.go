@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/windtunnel/windtunnel/internal/base/gotool"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
 
@@ -73,7 +72,7 @@ func parseFiles(module, folder string, tests bool) testSyntax {
 		if err != nil {
 			continue
 		}
-		file, err := gotool.ParseFile(t.positions, name, source, parser.SkipObjectResolution)
+		file, err := parser.ParseFile(t.positions, name, source, parser.SkipObjectResolution)
 		if err != nil {
 			continue
 		}
