@@ -13,7 +13,7 @@ import (
 
 func TestUncheckedOperationsOfTypesAreReportedBesideAFailure(t *testing.T) {
 	need.Compiler(t)
-	released, err := filepath.Abs("../../testdata/released/e6bd2031/ops-wrong-result.json")
+	released, err := filepath.Abs("../../testdata/released")
 	require.NoError(t, err)
 	enterModule(t, "testdata/ops")
 	code, out := testCommandLine(t, "test", "./gaps", "--seed=1", "--seeds=4", "--for=20m", "--shrink=0")
@@ -25,7 +25,9 @@ func TestUncheckedOperationsOfTypesAreReportedBesideAFailure(t *testing.T) {
 	require.Contains(t, out, "had a rare random result")
 	require.NotContains(t, out, "Ping")
 
-	// A failure file of an older release must still replay. Another Go release may change the schedule.
-	_, out = testCommandLine(t, "test", "--replay", released)
+	// Stored failure files must still replay. The first is of Go 1.26, which has other scheduling points.
+	_, out = testCommandLine(t, "test", "--replay", filepath.Join(released, "e6bd2031", "ops-wrong-result.json"))
+	require.Contains(t, out, "replayed: same failure")
+	_, out = testCommandLine(t, "test", "--replay", filepath.Join(released, "cd3ad208", "ops-go1.27.json"))
 	require.Contains(t, out, "replayed: identical", "has sim/ops gained a scheduling point?")
 }
