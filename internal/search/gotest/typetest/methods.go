@@ -29,6 +29,7 @@ const (
 	forbidden        // never, because the method leaves locking to its caller
 	fatal            // never, because it ends the process
 	formatting       // never, because fmt or a decoder calls it
+	generic          // never, because the method has type parameters of its own
 )
 
 // method is a method of the subject (the type under test), or of a value that it returns, with what is known about its
@@ -203,6 +204,8 @@ func (s *subject) roleOf(m method, all []method) role {
 	name := m.Name()
 	isSynchronized := slices.ContainsFunc(all, func(m method) bool { return m.does(synchronizes) })
 	switch {
+	case m.Signature().TypeParams().Len() > 0:
+		return generic
 	case m.isFatal():
 		return fatal
 	case formatName.MatchString(name) && !m.does(synchronizes):

@@ -30,6 +30,9 @@ func (*Pool) Close()                                         {}
 func (*Pool) String() string                                 { return "" }
 func (*Pool) grow()                                          {}
 
+func (*Pool) Size[T ~int]() T       { return 0 }
+func (*Pool) Each[T any](f func(T)) {}
+
 type Resource struct{}
 
 func (*Resource) Release() {}
@@ -47,7 +50,7 @@ type Doer interface{ Do() }
 func TestTestsAreWrittenForMethodsAndTheirResults(t *testing.T) {
 	folder := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": "module example.com/pool\n\ngo 1.26\n", "pool.go": pool,
+		"go.mod": "module example.com/pool\n\ngo 1.27\n", "pool.go": pool,
 		"pool_ops_test.go": "", // empty, as the shell creates it for: windtunnel ops Pool > pool_ops_test.go
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
@@ -78,6 +81,8 @@ func TestPoolOperations(t *testing.T) {
 		ops.Last((*pool.Pool).Close),
 		(*pool.Pool).String,
 		(*pool.Resource).Release,
+	// left out: Size (it has type parameters)
+	// left out: Each (it has type parameters)
 	)
 }
 `, string(draft.Source))

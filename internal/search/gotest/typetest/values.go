@@ -63,6 +63,8 @@ func (o operation) exclusion() string {
 		return "setup"
 	case o.role == formatting:
 		return "it formats or decodes without a lock"
+	case o.role == generic:
+		return "it has type parameters"
 	}
 	return ""
 }
