@@ -1,6 +1,6 @@
 // Package gotool has what windtunnel knows about the user's Go.
 //
-//	Releases  the supported releases, whose syntax ParseFile reads
+//	Releases  the supported releases
 //	Build     the flags that windtunnel passes to the go command
 //	Defaults  the flags that the user has in GOFLAGS
 //

@@ -3,10 +3,10 @@ package gotool
 import (
 	"errors"
 	"go/ast"
+	"go/parser"
 	"go/token"
 	"go/types"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -42,18 +42,10 @@ func TestRelativePathsStartAtTheUsersFolder(t *testing.T) {
 	}, replace)
 }
 
-func TestGenericMethodsAreParsed(t *testing.T) {
-	text := "package a\n" + strings.Repeat("func (S) As[T any]() {}\n", 20) // The parser gives up after ten errors.
-	file, err := ParseFile(token.NewFileSet(), "", []byte(text), 0)
-	require.NoError(t, err)
-	require.Len(t, file.Decls, 20)
-	_, err = ParseFile(token.NewFileSet(), "", []byte(text+"func {"), 0)
-	require.ErrorContains(t, err, "22:6")
-}
-
 func TestUnbuildableFileFailsWithTheRemedy(t *testing.T) {
 	positions := token.NewFileSet()
-	file, err := ParseFile(positions, "a.go", Unbuildable([]byte("package a // valid"), errors.New("new syntax")), 0)
+	text := Unbuildable([]byte("package a // valid"), errors.New("new syntax"))
+	file, err := parser.ParseFile(positions, "a.go", text, 0)
 	require.NoError(t, err)
 	_, err = new(types.Config).Check("a", positions, []*ast.File{file}, nil)
 	require.ErrorContains(t, err, "cannot instrument this file (new syntax): run go install")
