@@ -64,17 +64,12 @@ func Packages(config Config) ([]Finding, error) {
 // loads the packages with a temporary copy of go.mod, which the go command may update.
 func loadPackages(config *packages.Config, patterns []string) ([]*packages.Package, error) {
 	loaded, err := packages.Load(config, patterns...)
-	if err != nil || len(loaded) > 0 {
-		return loaded, err
-	}
-	names := *config
-	names.Mode = packages.NeedName // with export data, Load hides why the go command lists nothing
-	if _, err = packages.Load(&names, patterns...); err == nil {
+	if err == nil && len(loaded) == 0 {
 		return nil, errors.New("there is no package")
 	}
 	root := gotool.ModuleOf(config.Dir)
-	if root == "" || !strings.Contains(err.Error(), "updates to go.mod needed") {
-		return nil, err
+	if err == nil || root == "" || !strings.Contains(err.Error(), "updates to go.mod needed") {
+		return loaded, err
 	}
 	folder, failed := os.MkdirTemp("", "simvet")
 	if failed != nil {
