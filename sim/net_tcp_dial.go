@@ -82,7 +82,7 @@ func (d *dial) succeed(side *conn) {
 func (d *dial) fail(reason string) {
 	e, err := d.from, unreachable(d.to, reason)
 	count := e.failed[d.to].count
-	wait := peers.Backoff(peers.BackoffMin, peers.BackoffMax, count, func(n int64) int64 {
+	wait := peers.Backoff(peers.MinBackoff, peers.MaxBackoff, count, func(n int64) int64 {
 		return int64(e.net.link(Link{e.node.name, hostOf(d.to)}).drawTimer(0, time.Duration(n-1)))
 	})
 	e.failed[d.to] = failedDials{count + 1, err, e.net.now() + wait}

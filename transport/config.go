@@ -96,8 +96,8 @@ func (c Config) withDefaults() Config {
 	orInt(&c.Connections, 4096)
 	orDuration(&c.HandshakeTimeout, peers.HandshakeTimeout)
 	orDuration(&c.KeepAlive, peers.KeepAlive)
-	orDuration(&c.BackoffMin, peers.BackoffMin)
-	orDuration(&c.BackoffMax, max(peers.BackoffMax, c.BackoffMin))
+	orDuration(&c.BackoffMin, peers.MinBackoff)
+	orDuration(&c.BackoffMax, max(peers.MaxBackoff, c.BackoffMin))
 	orDuration(&c.Linger, time.Second)
 	return c
 }

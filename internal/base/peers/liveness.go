@@ -6,8 +6,8 @@ import "time"
 const (
 	KeepAlive        = 5 * time.Second
 	HandshakeTimeout = 5 * time.Second
-	BackoffMin       = 50 * time.Millisecond
-	BackoffMax       = 2 * time.Second
+	MinBackoff       = 50 * time.Millisecond
+	MaxBackoff       = 2 * time.Second
 	// LookupTimeout is long enough for a resolver to give up two name servers, each after 5 s, several times.
 	LookupTimeout = 30 * time.Second
 )

@@ -147,7 +147,7 @@ func takeThread(s scope) (*thread, error) {
 func (t *thread) flush() {
 	if t.scope&contentCalls != 0 {
 		t.commands <- nil
-		<-t.results
+		<-t.results //nolint:errcheck // the result of a flush is always nil
 	}
 }
 
