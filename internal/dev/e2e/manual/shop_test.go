@@ -120,12 +120,12 @@ func TestTheShopHasItsBugsAndNoOthers(t *testing.T) {
 		printed, _ := random.CombinedOutput()
 		require.Contains(t, string(printed), "undecided", "writes that are not compared are no pass")
 	})
-	// The expected numbers depend on the release, because the standard library draws random numbers, too.
-	t.Run("a check has the random numbers of f39a7f30, on which stored failures depend", func(t *testing.T) {
+	// The expected numbers depend on the release of Go, because the standard library draws random numbers, too.
+	t.Run("a check has the random numbers of cd3ad208, on which stored failures depend", func(t *testing.T) {
 		require.NoError(t, os.CopyFS(s.folder, os.DirFS("internal/dev/e2e/manual/testdata/draws")))
 		failures := s.search(t, "--run=^TestDraws$", "--seed=1", "--seeds=1")
 		require.Len(t, failures, 1)
-		require.Equal(t, "[609 419 648] [625 105 183]", failures[0].Message)
+		require.Equal(t, "[209 879 75] [300 609 0]", failures[0].Message)
 	})
 	t.Run("bugs", func(t *testing.T) {
 		const maxRounds = 10
