@@ -167,7 +167,7 @@ func TestAnAcceptedDataRaceFollowsItsKeyAndHidesNoOther(t *testing.T) {
 
 	p.write("scale_test.go", strings.Replace(p.read("scale_test.go"), "step = weigh", "step = count", 1))
 	n = p.runNight(search)
-	require.Equal(t, "gone new", n.statuses())
+	require.Equal(t, "new stale", n.statuses(), "a replay cannot show that a failure of another Go is gone")
 	require.Equal(t, exitcode.Failed, n.SearchCode)
 }
 
