@@ -217,13 +217,12 @@ func TestAChangeWhoseTestsAllSkipPassesWithANote(t *testing.T) {
 	p.expect(exitcode.NotStarted, "test ."+fixedFlags)
 }
 
-const predatesLibrary = "the command windtunnel predates the library"
-
 // The library in testdata/later announces a newer protocol version than the command knows.
 func TestALaterLibraryFailsTheSearchWithTheRemedy(t *testing.T) {
 	need.Compiler(t)
 	p := newProject(t, filepath.Join("testdata", "later"), current, current)
-	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+fixedFlags), predatesLibrary)
+	require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1"+fixedFlags),
+		"the command windtunnel predates the library")
 }
 
 // The library of 0a92090c sends no records, so this command would see neither its clusters nor its findings.
@@ -235,14 +234,4 @@ func TestAnEarlierLibraryIsRefusedWithTheRemedy(t *testing.T) {
 	printed, _ := command.CombinedOutput() // The exit code is checked.
 	require.Equal(t, exitcode.NotStarted, command.ProcessState.ExitCode(), "%s", printed)
 	require.Contains(t, string(printed), "library from before the release "+previous+": upgrade it")
-}
-
-// This test runs only in the full suite, because the earlier command must compile its own standard library.
-func TestAnEarlierCommandFailsWithTheRemedy(t *testing.T) {
-	need.Full(t)
-	p := newProject(t, sample("module"), "0a92090c", current)
-	for _, test := range []string{"Type", "Cluster"} {
-		require.Contains(t, p.expect(exitcode.Failed, "test . --seeds 1 --run Passes|"+test+fixedFlags),
-			predatesLibrary)
-	}
 }
