@@ -158,12 +158,13 @@ func TestAFailureOfMachineModel4ReplaysIdentically(t *testing.T) {
 
 func TestAFailureOfReleasedWorkloadsReplaysIdentically(t *testing.T) {
 	need.Compiler(t)
-	ofThisGo, err := filepath.Abs("../../testdata/released/cd3ad208/workloads-go1.27.json")
+	ofThisGo, err := os.ReadFile("../../testdata/released/cd3ad208/workloads-go1.27.json")
 	require.NoError(t, err)
 	enterModule(t, "../../testdata/released/e6bd2031/workloads")
 	_, out := testCommandLine(t, "test", "--replay", "failure.json")
 	require.Contains(t, out, "replayed: same failure", "Go 1.26, which has recorded it, has other scheduling points")
-	_, out = testCommandLine(t, "test", "--replay", ofThisGo)
+	require.NoError(t, os.WriteFile("failure.json", ofThisGo, 0o600)) // A replay writes its page beside the file.
+	_, out = testCommandLine(t, "test", "--replay", "failure.json")
 	require.Contains(t, out, "replayed: identical", "has sim/cluster, or sim/check under it, gained a lock, "+
 		"or a message of package control a field? Each adds scheduling points: see the comment of package overlay")
 }
