@@ -10,8 +10,6 @@ package handshake
 
 import (
 	"errors"
-	"fmt"
-	"os"
 	"strconv"
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
@@ -27,16 +25,10 @@ const remedy = "install the command in the version of the library: " +
 // ErrOldCommand means that the command cannot judge the tests of this library.
 var ErrOldCommand = errors.New("the command windtunnel predates the library of this module; " + remedy)
 
-// wantsCluster is the line by which a test of protocol 1 asks for a cluster. Printing it makes an old command run the
-// test as a node, so that the user sees ErrOldCommand. Otherwise the old command would see the test fail in every run,
-// leave it out of the search, and exit with code 0.
-const wantsCluster = "windtunnel: this test needs a cluster\n"
-
 // Announce tells the command the protocol of the library. Call it only in a process that the command has started, and
 // fail the test with the error.
 func Announce() error {
 	if !records.Supported() {
-		fmt.Fprint(os.Stderr, wantsCluster)
 		return ErrOldCommand
 	}
 	records.Protocol.Send(strconv.Itoa(protocol), "")
