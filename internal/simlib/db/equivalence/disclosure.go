@@ -69,7 +69,7 @@ func (c Client) visitSecrets(run Run, visit func(place, value string)) {
 	hasErased := false
 	for _, name := range storedTables(run.Before) {
 		start, end := run.Before.Tables[name], run.After.Tables[name]
-		changed := countRows(end.Rows).remainder(start.Rows) // the indexes of the rows that were changed or deleted
+		changed := countRows(slices.All(end.Rows)).remainder(slices.All(start.Rows)) // changed or deleted rows
 		for i, column := range start.Columns {
 			erases := len(changed) > 0 && end.countFilled(i) < start.countFilled(i)
 			hasErased = hasErased || erases

@@ -37,7 +37,7 @@ func (r *Run) rowChangedAlone(table string, other *Run) string {
 // partitionKeys returns the keys of the rows that the requests have changed or deleted, and the keys of the other rows.
 // Without a primary key, the whole row is its key. Rows that expire are left out.
 func (r *Run) partitionKeys(table string) (changed []string, kept map[string]bool) {
-	start, left, kept := r.Before.Tables[table], countRows(r.After.Tables[table].Rows), map[string]bool{}
+	start, left, kept := r.Before.Tables[table], countRows(slices.All(r.After.Tables[table].Rows)), map[string]bool{}
 	for _, row := range start.Rows {
 		var primary, all []string
 		for i, v := range row.Values {

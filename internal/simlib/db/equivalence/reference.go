@@ -67,15 +67,16 @@ func (r *Reference) sections(p phase, other *Run) (all []*section) {
 			p == after && !r.run.changes(name) && !other.changes(name) {
 			continue
 		}
-		common := countRows(r.run.Before.Tables[name].Rows).intersect(other.Before.Tables[name].Rows)
+		var starts [][]Row
 		if p == after {
-			common = common.intersect(own.Rows).intersect(others.Rows)
+			starts = [][]Row{r.run.Before.Tables[name].Rows, other.Before.Tables[name].Rows}
 		}
+		onlyOwn, onlyOthers := unsharedRows(own.Rows, others.Rows, starts...)
 		s := &section{table: name, columns: own.Columns}
 		// The reference may have waited longer, and so have lost a row that expires soon.
 		soon := r.run.state(p).At.Sub(r.run.Started)
 		ownKeys, otherKeys := expiringKeys(own.Rows, 0), expiringKeys(others.Rows, soon)
-		for _, i := range common.remainder(own.Rows) {
+		for _, i := range onlyOwn {
 			optional := own.Rows[i].TTL > 0
 			// The rows of a Redis key expire together. Its name may differ between runs, so count the keys.
 			if optional && p == after {
@@ -84,7 +85,7 @@ func (r *Reference) sections(p phase, other *Run) (all []*section) {
 			}
 			s.expected, s.optional = append(s.expected, r.row(rowID{p, name, i})), append(s.optional, optional)
 		}
-		for _, i := range common.remainder(others.Rows) {
+		for _, i := range onlyOthers {
 			if ttl := others.Rows[i].TTL; ttl == 0 || ttl > soon {
 				s.actual = append(s.actual, rowNode(others.Columns, others.Rows[i]))
 			}

@@ -130,59 +130,6 @@ func (r Response) Throttled() bool {
 		r.Status == http.StatusServiceUnavailable && r.Outcome == Errored
 }
 
-// identity returns a text that only equal rows share.
-func (r Row) identity() string {
-	var b strings.Builder
-	for _, v := range r.Values {
-		if v.Null {
-			b.WriteByte(1)
-		}
-		b.WriteString(v.Text)
-		b.WriteByte(0)
-	}
-	return b.String()
-}
-
-// counts says how often each row occurs, by its identity.
-type counts map[string]int
-
-func countRows(rows []Row) counts {
-	c := make(counts, len(rows))
-	for _, row := range rows {
-		c[row.identity()]++
-	}
-	return c
-}
-
-// intersect returns the rows that occur both here and in a list.
-func (c counts) intersect(rows []Row) counts {
-	common := make(counts, len(c))
-	for _, row := range rows {
-		if id := row.identity(); common[id] < c[id] {
-			common[id]++
-		}
-	}
-	return common
-}
-
-// remainder returns the indexes of the rows that are left after removing the rows counted in c.
-func (c counts) remainder(rows []Row) (indexes []int) {
-	taken := make(counts, len(c))
-	for i, row := range rows {
-		if id := row.identity(); taken[id] < c[id] {
-			taken[id]++
-		} else {
-			indexes = append(indexes, i)
-		}
-	}
-	return indexes
-}
-
-func sameRows(a, b []Row) bool {
-	inOrder := slices.EqualFunc(a, b, func(x, y Row) bool { return slices.Equal(x.Values, y.Values) })
-	return inOrder || len(a) == len(b) && maps.Equal(countRows(a), countRows(b))
-}
-
 // tableNames returns the names of the tables that any of the states has, sorted.
 func tableNames(states ...State) (names []string) {
 	for _, s := range states {
@@ -213,13 +160,14 @@ func (r Run) newCells(table string) map[int][]int {
 		Value
 	}
 	earlier, later := r.Before.Tables[table].Rows, r.After.Tables[table].Rows
-	common, replaced, cells := countRows(earlier).intersect(later), map[cell]bool{}, map[int][]int{}
-	for _, i := range common.remainder(earlier) {
+	removed, added := unsharedRows(earlier, later)
+	replaced, cells := map[cell]bool{}, map[int][]int{}
+	for _, i := range removed {
 		for column, v := range earlier[i].Values {
 			replaced[cell{column, v}] = true
 		}
 	}
-	for _, i := range common.remainder(later) {
+	for _, i := range added {
 		for column, v := range later[i].Values {
 			if !replaced[cell{column, v}] {
 				cells[i] = append(cells[i], column)
@@ -279,17 +227,17 @@ func Changed(earlier, later State) (names []string) {
 		if sameRows(a, b) {
 			continue
 		}
-		common := countRows(a).intersect(b)
-		if !sameRows(withoutTimes(a, common, later.At), withoutTimes(b, common, later.At)) {
+		removed, added := unsharedRows(a, b)
+		if !sameRows(withoutTimes(a, removed, later.At), withoutTimes(b, added, later.At)) {
 			names = append(names, name)
 		}
 	}
 	return names
 }
 
-// withoutTimes returns the rows that are not counted in common, with their times removed.
-func withoutTimes(rows []Row, common counts, now time.Time) (masked []Row) {
-	for _, i := range common.remainder(rows) {
+// withoutTimes returns the rows at some indexes, with their times removed.
+func withoutTimes(rows []Row, indexes []int, now time.Time) (masked []Row) {
+	for _, i := range indexes {
 		values := slices.Clone(rows[i].Values)
 		for column, v := range values {
 			values[column].Text = strings.Join(slices.DeleteFunc(splitWords(v.Text), func(word string) bool {

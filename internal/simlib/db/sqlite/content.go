@@ -102,13 +102,16 @@ func tableOf(t sqlitefile.Table) Table {
 	for _, c := range t.Columns {
 		table.Columns = append(table.Columns, equivalence.Column{Name: c.Name, Key: c.Key})
 	}
+	table.Rows = slices.Grow(table.Rows, len(t.Rows))
+	var text []byte
 	for _, row := range t.Rows {
 		values := make([]equivalence.Value, len(row))
 		for i, v := range row {
 			values[i] = valueOfCell(v)
+			text = append(append(text, values[i].Text...), byte(v.Type))
 			table.Bytes += int64(len(values[i].Text)) + 4
-			table.Checksum = crc32.Update(table.Checksum, crc32.IEEETable, append([]byte(values[i].Text), byte(v.Type)))
 		}
+		table.Checksum, text = crc32.Update(table.Checksum, crc32.IEEETable, text), text[:0]
 		table.Rows = append(table.Rows, equivalence.Row{Values: values})
 	}
 	return table
