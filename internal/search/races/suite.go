@@ -172,13 +172,14 @@ func (s *suite) start(
 	if how != journey.Unordered {
 		p.Env = append(p.Env, journey.OrderingVariable+"="+string(how))
 	}
-	service := &nodes.Service{Files: s.files, Taps: append(s.newTaps(), taps...)}
+	group, isGroup := s.group(t.Name)
+	service := &nodes.Service{Files: s.files, Taps: append(s.newTaps(), taps...), WithoutFaults: !group.Retries()}
 	service.Unreachable = func(address, port uint64) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.missing.addDial(dial{address, port})
 	}
-	if _, isGroup := s.group(t.Name); !isGroup && how == journey.Unordered {
+	if !isGroup && how == journey.Unordered {
 		service.FailedFiles = func(failures []fs.PathError) {
 			s.mu.Lock()
 			defer s.mu.Unlock()

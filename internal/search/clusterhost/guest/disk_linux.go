@@ -20,6 +20,8 @@ type Files struct {
 	// known server's syncs take no time unless the disk is slow, because the host decides how long its commits take. A
 	// power cut never leaves its files extended with zeros, or Redis would not start again.
 	TestFolder string
+	// KeepsPower says that Disk never has a power cut, so that the host needs no copy of the files in its memory.
+	KeepsPower bool
 }
 
 // openFiles is what a Machine (a running guest) keeps open for its files. Each field may be nil.
@@ -47,7 +49,7 @@ func (m *Machine) useDisk() (err error) {
 	// a power cut. With Unrecorded, a power cut loses no data.
 	g := nodedisk.Guest{
 		Installed: m.config.Program.installation(), InstantSyncs: isServer || files.Disk == nil,
-		OrderedData: isServer, Unrecorded: files.Disk == nil,
+		OrderedData: isServer, Unrecorded: files.Disk == nil || files.KeepsPower,
 	}
 	if isRoot() {
 		g.Owner = nobody

@@ -181,7 +181,7 @@ func (gs *guests) saveSnapshot(n *node) error {
 // launchGuest starts the process of an installed program. An empty Guest.Kind means that the program is no database.
 // n.incarnation numbers the node's processes, and n.program.Ends says that the program is expected to end by itself.
 func (c *cluster) launchGuest(n *node, p *process) (err error) {
-	g, files := n.guest, guest.Files{Disk: n.disk}
+	g, files := n.guest, guest.Files{Disk: n.disk, KeepsPower: c.run.Local.keepsPower(n.Name)}
 	var delayed guest.CallClass                    // the class of system calls that may be delayed
 	if file := n.database().LockFile; file != "" { // After a power cut, an empty lock file would prevent the start.
 		if err := n.disk.RemoveIfEmpty(file); err != nil {

@@ -86,6 +86,9 @@ type LocalRun struct {
 type Service struct {
 	Files []File // Files are on the disk of each Go program.
 	Taps  []Tap  // Taps intercept the frames between the nodes and the network.
+	// WithoutFaults says that the test asks for no faults. The host then keeps no copy of the servers' files, whose
+	// write-ahead logs grow with each restore of the data.
+	WithoutFaults bool
 	// Observe gets each frame when it is sent, before any Tap does, and again when it arrives. It may be nil.
 	Observe func(Transfer)
 	// Read gets the data of each sent frame that Observe gets, unless the frame is from or to a database. It may be
@@ -151,6 +154,11 @@ func (c *cluster) install(n *node, files []File) error {
 // isServer reports whether a node is one of the local servers.
 func (l *LocalRun) isServer(node string) bool {
 	return l != nil && slices.ContainsFunc(l.servers, func(s LocalServer) bool { return s.Name == node })
+}
+
+// keepsPower reports whether a node is a local server that never has a power cut.
+func (l *LocalRun) keepsPower(node string) bool {
+	return l.isServer(node) && l.Service != nil && l.Service.WithoutFaults
 }
 
 // database returns the database of a local server's first login. It is empty for any other node.

@@ -51,6 +51,9 @@ func (in *injector) schedulePowerCut(n *node) {
 
 // powerFailed works out what is left of the disk of a node whose process has ended.
 func (in *injector) powerFailed(n *node) {
+	if in.run.Local.keepsPower(n.Name) { // The disk would lose nothing, and the run would check less than it says.
+		in.outcome.fail(fmt.Errorf("the power of %s fails in a run without faults", n.Name))
+	}
 	status := n.disk.Status()
 	lost, err := n.disk.Crash(in.choices.chooser)
 	in.outcome.fail(err)
