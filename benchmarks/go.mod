@@ -7,6 +7,7 @@ require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/stretchr/testify v1.12.1
 	github.com/windtunnel/windtunnel v0.0.0
+	github.com/windtunnel/windtunnel/examples/raftstore v0.0.0
 	golang.org/x/sys v0.51.0
 	google.golang.org/grpc v1.86.0
 	google.golang.org/protobuf v1.36.12
@@ -39,6 +40,7 @@ require (
 	go.etcd.io/etcd/api/v3 v3.7.5 // indirect
 	go.etcd.io/etcd/client/pkg/v3 v3.7.5 // indirect
 	go.etcd.io/etcd/client/v3 v3.7.5 // indirect
+	go.etcd.io/raft/v3 v3.7.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
 	go.uber.org/zap v1.28.0 // indirect
 	go.yaml.in/yaml/v3 v3.0.6 // indirect
@@ -52,5 +54,7 @@ require (
 )
 
 replace github.com/windtunnel/windtunnel => ../
+
+replace github.com/windtunnel/windtunnel/examples/raftstore => ../examples/raftstore
 
 tool github.com/tsenart/vegeta/v12

@@ -42,6 +42,7 @@ func sections() []section {
 	return []section{
 		{"Load generator", measureGenerator},
 		{"Scheduler", measureScheduler},
+		{"Whole systems", measureSystems},
 		{"Cluster in simulation", measureCluster},
 		{"Size of the cluster", measureSizes},
 		{"Transport and calls", measureTransport},

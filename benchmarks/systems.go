@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"testing"
+	"time"
+
+	"github.com/windtunnel/windtunnel/benchmarks/systems"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
+)
+
+// measureSystems compares the CPU time of a run of each system in the simulator and in a bubble of testing/synctest.
+// Both get one core: a bubble on several cores wastes time by waking them.
+func measureSystems(s settings) (figures []figure, _ error) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	for _, system := range systems.All() {
+		results, err := takeTurns(s,
+			contestant{name: system.Name + " in a World", run: afterCollection(campaigns(system))},
+			contestant{name: system.Name + " in a bubble", run: afterCollection(bubbles(s.test, system))})
+		if err != nil {
+			return nil, err
+		}
+		figures = append(figures,
+			rate(fmt.Sprintf("%s: runs of %v a CPU second", system.Name, systems.Length), results[0]),
+			faster(results[0], results[1], "testing/synctest, "+system.Name))
+	}
+	return figures, nil
+}
+
+// afterCollection is byCPUTime for a turn that begins without the garbage of the turn before it.
+func afterCollection(run func(int) (time.Duration, error)) func(int) (time.Duration, error) {
+	return func(n int) (time.Duration, error) {
+		runtime.GC()
+		return byCPUTime(run)(n)
+	}
+}
+
+// campaigns returns a function that searches the next n seeds of a system, as package simtest does.
+func campaigns(system systems.System) func(n int) (time.Duration, error) {
+	c := explore.Campaign{Scenarios: []explore.Scenario{check.Scenario(system.Name, system.Simulate)}, Base: 1}
+	return func(n int) (time.Duration, error) {
+		c.First, c.Seeds = c.First+c.Seeds, n
+		reports, err := c.Explore(context.Background())
+		if err == nil && len(reports[0].Found) > 0 {
+			err = errors.New(reports[0].Found[0].Outcome.Failure.Message)
+		}
+		return 0, err
+	}
+}
+
+func bubbles(t *testing.T, system systems.System) func(n int) (time.Duration, error) {
+	return func(n int) (time.Duration, error) {
+		for range n {
+			system.InBubble(t)
+		}
+		return 0, nil
+	}
+}
