@@ -5,8 +5,8 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/windtunnel/windtunnel/internal/base/garbage"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
-	"github.com/windtunnel/windtunnel/internal/process/garbage"
 )
 
 // TestMain sets up memory as windtunnel sim does.

@@ -25,10 +25,10 @@ type simContext struct {
 	children     []*simContext
 	index        int // this context's index in simParent.children
 
-	err, cause error
-	std        context.Context // the standard context; nil until standard is called
-	cancelStd  context.CancelCauseFunc
-	waiters    []*task // tasks that wait under this context, or did in their last wait
+	err       error           // also the cause
+	std       context.Context // the standard context; nil until standard is called
+	cancelStd context.CancelCauseFunc
+	waiters   []*task // tasks that wait under this context, or did in their last wait
 
 	timer ticket        // the timeout's entry in the World's schedule
 	due   time.Duration // the virtual time at which the context times out
@@ -67,7 +67,7 @@ func (e *env) WithTimeout(parent context.Context, d time.Duration) (context.Cont
 	c := e.newChild(parent)
 	if c.err == nil {
 		if d <= 0 {
-			c.end(context.DeadlineExceeded, context.DeadlineExceeded)
+			c.end(context.DeadlineExceeded)
 		} else if due := e.dueAfter(d); due != core.Forever {
 			c.due = due
 			c.timer.callback = c
@@ -97,7 +97,7 @@ func (e *env) newChild(parent context.Context) *simContext {
 	if up != nil {
 		if up.err != nil {
 			up.acquireEnd()
-			c.err, c.cause = up.err, up.cause
+			c.err = up.err
 			return c
 		}
 		c.simParent, c.index = up, len(up.children)
@@ -152,7 +152,7 @@ func behindValues(ctx context.Context) (c *simContext) {
 func endCause(ctx context.Context) error {
 	if c := asSimContext(ctx); c != nil && !c.needsPolling {
 		c.acquireEnd()
-		return c.cause
+		return c.err
 	}
 	if detector.Built && ctx.Err() != nil {
 		defer detector.Reveal().Restore() // Let the race detector see the standard context's own synchronization.
@@ -178,7 +178,7 @@ func (c *simContext) acquireEnd() {
 // endStandard cancels the standard context with the race detector enabled, so that the detector sees the happens-before
 // edges to the context's children.
 func (c *simContext) endStandard() {
-	cancel, cause := c.cancelStd, c.cause
+	cancel, cause := c.cancelStd, c.err
 	before := detector.Reveal()
 	cancel(cause)
 	before.Restore()
@@ -186,20 +186,20 @@ func (c *simContext) endStandard() {
 
 func (c *simContext) cancel() {
 	c.env.checkAlive()
-	c.end(context.Canceled, context.Canceled)
+	c.end(context.Canceled)
 }
 
 // fire ends a context that has timed out.
-func (c *simContext) fire() { c.end(context.DeadlineExceeded, context.DeadlineExceeded) }
+func (c *simContext) fire() { c.end(context.DeadlineExceeded) }
 
-func (c *simContext) end(err, cause error) {
+func (c *simContext) end(err error) {
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}
 	if c.err != nil {
 		return
 	}
-	c.err, c.cause = err, cause
+	c.err = err
 	c.ended.Release()
 	w := c.env.world
 	w.touch(choice.Everything) // Any task may read a context, so this step conflicts with all others.
@@ -211,7 +211,7 @@ func (c *simContext) end(err, cause error) {
 		c.simParent.removeChild(c)
 	}
 	for len(c.children) > 0 {
-		c.children[0].end(err, cause)
+		c.children[0].end(err)
 	}
 	for _, t := range c.waiters {
 		if t.parked {
@@ -228,6 +228,9 @@ func (c *simContext) removeChild(child *simContext) {
 	c.children = c.children[:last]
 	child.simParent = nil
 }
+
+// EndsByItsEnv tells package rpc that the context can end, without a call of Done.
+func (*simContext) EndsByItsEnv() {}
 
 // Deadline reports no deadline: a deadline on the monotonic clock is not a time of day.
 func (c *simContext) Deadline() (time.Time, bool) { return time.Time{}, false }

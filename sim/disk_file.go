@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"slices"
+	"strconv"
 
 	"github.com/windtunnel/windtunnel/core"
 )
@@ -69,7 +70,7 @@ func (i *inode) store(number uint64) {
 	for ; n < len(i.writes) && i.writes[n].number <= number; n++ {
 		i.writes[n].apply(&i.stored, 0, i.writes[n].sectorCount())
 	}
-	i.writes = slices.Clone(i.writes[n:])
+	i.writes = slices.Delete(i.writes, 0, n)
 }
 
 // openFile is a file that one process has opened.
@@ -113,7 +114,7 @@ func (f *openFile) ReadAt(p []byte, offset int64) (n int, err error) {
 	if offset < 0 {
 		return 0, fmt.Errorf("disk: read %s at %d: %w", f.name, offset, fs.ErrInvalid)
 	}
-	err = f.perform(f.disk.reading(f.label("read ", fmt.Sprint(" at ", offset)), func() error {
+	err = f.perform(f.disk.reading(f.label("read ", " at "+strconv.FormatInt(offset, 10)), func() error {
 		n = f.inode.data.read(p, int(min(offset, maxDiskCapacity)))
 		return nil
 	}))
@@ -127,7 +128,7 @@ func (f *openFile) WriteAt(p []byte, offset int64) (n int, err error) {
 	if offset < 0 {
 		return 0, fmt.Errorf("disk: write %s at %d: %w", f.name, offset, fs.ErrInvalid)
 	}
-	what := f.label(fmt.Sprintf("write %d bytes to ", len(p)), fmt.Sprint(" at ", offset))
+	what := f.label("write "+strconv.Itoa(len(p))+" bytes to ", " at "+strconv.FormatInt(offset, 10))
 	err = f.perform(f.disk.writing(what, func() error {
 		size, err := f.disk.extend(f.inode, offset+int64(len(p)))
 		n = int(max(size-offset, 0))

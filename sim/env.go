@@ -26,7 +26,7 @@ type env struct {
 	steady      steadyClock // the node's monotonic clock
 
 	tasks         []*task
-	names         map[string]int // how many tasks were started with each name
+	names         map[string]*int // how many tasks were started with each name
 	root          *simContext
 	timedContexts []*simContext // contexts that may still time out
 	random        *rand.Rand

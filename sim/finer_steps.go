@@ -35,11 +35,13 @@ func (e *env) maybeYield() {
 	}
 }
 
-// FinerPoint returns the function that package core calls to let other tasks run before it takes an internal lock. It
-// returns nil in a run without finer steps.
-func (s *signal) FinerPoint() func() {
-	if !s.env.world.hasFinerSteps {
-		return nil
+// LeafLocks tells package core how to take its internal locks. point lets other tasks run first; it is nil in a run
+// without finer steps. isAlone says that the locks need not be taken: no other goroutine may use them, and no race
+// detector needs their order.
+func (s *signal) LeafLocks() (point func(), isAlone bool) {
+	w := s.env.world
+	if w.hasFinerSteps {
+		point = s.env.maybeYield
 	}
-	return s.env.maybeYield
+	return point, !detector.Built && !w.config.AllowNative
 }

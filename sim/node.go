@@ -150,7 +150,7 @@ func (n *Node) Stop() {
 		return
 	}
 	n.traceChange(eventtext.Stop)
-	n.env.rootContext().end(context.Canceled, context.Canceled)
+	n.env.rootContext().end(context.Canceled)
 }
 
 // Pause stops the process while the rest of the World continues: its tasks do not run, but messages arrive,

@@ -79,4 +79,7 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 
 // Refuses reports whether the core.Mailbox that uses this signal must refuse an item as if it were full, which is an
 // injected fault.
-func (s *signal) Refuses() bool { return s.env.world.injector.refuseItem() }
+func (s *signal) Refuses() bool {
+	s.env.world.checkCaller() // before the mailbox changes, which has no lock against other goroutines
+	return s.env.world.injector.refuseItem()
+}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"runtime"
 	"runtime/debug"
 	"strconv"
@@ -91,12 +92,7 @@ func (e *env) start(name string, parent *task, f func()) *task {
 	// A task's unique name depends on the node's earlier starts. Record that this step uses the node's state, so that
 	// the search knows that the order of such steps matters.
 	w.touch(w.resourceBit(&e.resource))
-	full := e.uniqueTaskName(name)
-	label := e.label + "/" + full
-	lane := label
-	if e.incarnation == 0 {
-		lane = e.node.name + "/" + full
-	}
+	label, lane := e.nameTask(name)
 	t := &task{
 		env: e, name: name, f: f, lane: trace.NewLane(lane), index: len(e.tasks),
 		rankStream: choice.MakeStream(choice.Pick, label), stalls: choice.MakeStream(choice.Stall, label),
@@ -113,16 +109,28 @@ func (e *env) start(name string, parent *task, f func()) *task {
 	return t
 }
 
-// uniqueTaskName returns a unique name for a task, so that no two choices have the same key.
-func (e *env) uniqueTaskName(name string) string {
+// nameTask returns the label of a new task's choices, such as "g1#0/push~2", and the name of its lane. The number makes
+// the label unique, so that no two choices have the same key. The lane leaves out the node's first incarnation.
+func (e *env) nameTask(name string) (label, lane string) {
 	if e.names == nil {
-		e.names = make(map[string]int)
+		e.names = make(map[string]*int)
 	}
-	e.names[name]++
-	if n := e.names[name]; n > 1 {
-		return name + "~" + strconv.Itoa(n)
+	started := e.names[name]
+	if started == nil {
+		started = new(int)
+		e.names[name] = started
 	}
-	return name
+	*started++
+	both := append(append(append(make([]byte, 0, 128), e.label...), '/'), name...)
+	if *started > 1 {
+		both = strconv.AppendInt(append(both, '~'), int64(*started), 10)
+	}
+	length := len(both)
+	if e.incarnation == 0 {
+		both = append(append(both, e.node.name...), both[len(e.label):length]...)
+	}
+	text := string(both) // one allocation for both names
+	return text[:length], cmp.Or(text[length:], text)
 }
 
 // run runs the whole task. A panic is recovered here, where its stack still exists: iter.Pull loses it.

@@ -25,7 +25,7 @@ func (n *Node) Notify(ctx context.Context, to core.Address, class core.Class, me
 
 func (n *Node) notify(ctx context.Context, to core.Address, class core.Class, method string,
 	body payload) error {
-	err := n.send(ctx, to, class, frame{kind: notification, method: method, body: body})
+	err := n.send(ctx, to, class, &frame{kind: notification, method: method, body: body})
 	if err != nil {
 		return fmt.Errorf("notify %s: %w", method, err)
 	}
@@ -46,9 +46,9 @@ func (n *Node) call(ctx context.Context, to core.Address, class core.Class, meth
 		return nil, &CallError{To: to, Method: method, Definite: true, Cause: err}
 	}
 	id, deadline := c.id, n.env.Now().Add(left) // c is reused once this call has ended
-	f := frame{id: id, timeout: left, method: method, body: body}
+	f := &frame{id: id, timeout: left, method: method, body: body}
 	if after, is := ctx.(*deadlineContext); is && after.preloaded != nil {
-		f = withReferences(f, after.preloaded)
+		f.referTo(after.preloaded)
 	}
 	err = n.sendWithin(ctx, left, timed, to, class, f)
 	if err != nil {
@@ -86,7 +86,7 @@ func (n *Node) begin(to core.Address, left time.Duration) (*call, error) {
 
 // sendWithin sends with a context that ends at the deadline. timed means that ctx already has that deadline.
 func (n *Node) sendWithin(ctx context.Context, left time.Duration, timed bool, to core.Address,
-	class core.Class, f frame) error {
+	class core.Class, f *frame) error {
 	if timed {
 		return n.send(ctx, to, class, f)
 	}
@@ -132,7 +132,7 @@ func (n *Node) giveUp(deadline core.Instant, to core.Address, class core.Class, 
 		defer n.cancelling.Add(-1)
 		ctx, cancel := n.env.WithTimeout(n.life, cancelTimeout)
 		defer cancel()
-		if err := n.send(ctx, to, class, frame{kind: cancellation, id: id}); err != nil {
+		if err := n.send(ctx, to, class, &frame{kind: cancellation, id: id}); err != nil {
 			n.counters.unsent.Add(1)
 		}
 	})

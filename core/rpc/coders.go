@@ -22,9 +22,9 @@ type coder struct {
 const maxFreeCoders = 64
 
 // encode returns the bytes of a frame.
-func (cs *coders) encode(f frame) []byte {
+func (cs *coders) encode(f *frame) []byte {
 	c := cs.take()
-	c.frame = f
+	c.frame = *f // a copy, so that f stays on the caller's stack
 	b := c.scratch.Marshal(&c.frame)
 	c.frame = frame{}
 	cs.give(c)

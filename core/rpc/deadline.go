@@ -51,8 +51,14 @@ func withTimeout(env core.Env, parent context.Context, d time.Duration) (*deadli
 // by context.WithoutCancel has no deadline.
 func Left(env core.Env, ctx context.Context) (time.Duration, bool) {
 	timed, ok := ctx.Value(deadlineKey{}).(*deadlineContext)
-	if !ok || ctx != timed && ctx.Done() == nil {
+	if !ok || ctx != timed && !mayEnd(ctx) {
 		return 0, false
 	}
 	return timed.deadline.Sub(env.Now()), true
+}
+
+// mayEnd reports whether a context can end. It does not call Done of the simulator's contexts, which makes a channel.
+func mayEnd(ctx context.Context) bool {
+	_, isSimulated := ctx.(interface{ EndsByItsEnv() })
+	return isSimulated || ctx.Done() != nil
 }

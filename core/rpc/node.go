@@ -148,7 +148,7 @@ func (n *Node) receive(ctx context.Context, from core.Address, message core.Mess
 }
 
 // send encodes a frame and sends it.
-func (n *Node) send(ctx context.Context, to core.Address, class core.Class, f frame) error {
+func (n *Node) send(ctx context.Context, to core.Address, class core.Class, f *frame) error {
 	if n.reporter != nil && f.body.value != nil {
 		n.reporter.ReportValue(f.body.value)
 	}

@@ -178,15 +178,15 @@ func (t transfer) sendPiece(p *piece) (has int, took time.Duration, err error) {
 	return int(min(r.has, core.DefaultMessageLimit)), n.env.Now().Sub(began), err
 }
 
-// withReferences returns a request in which references replace the parts that were preloaded. A request over the
-// message limit is returned unchanged, so that Send refuses it.
-func withReferences(f frame, parts []largePart) frame {
+// referTo replaces the parts of a request that were preloaded by references. A request over the message limit stays
+// unchanged, so that Send refuses it.
+func (f *frame) referTo(parts []largePart) {
 	rest := f.body.bytes
 	if f.body.message != nil {
 		rest = wire.Marshal(f.body.message)
 	}
 	if len(rest) > core.DefaultMessageLimit {
-		return f
+		return
 	}
 	var body []byte
 	for _, part := range parts {
@@ -196,7 +196,6 @@ func withReferences(f frame, parts []largePart) frame {
 		}
 	}
 	f.kind, f.body = preloadedRequest, payload{bytes: append(body, rest...)}
-	return f
 }
 
 // piece is some bytes of a large part.

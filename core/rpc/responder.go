@@ -60,19 +60,19 @@ func (r Responder) Fail(err error) {
 	r.refuseFor(retryAfter(err), code, detail)
 }
 
-func (r Responder) reply(body payload) { r.send(frame{kind: reply, id: r.id, body: body}) }
+func (r Responder) reply(body payload) { r.send(&frame{kind: reply, id: r.id, body: body}) }
 
 func (r Responder) refuse(code Code, detail string) { r.refuseFor(0, code, detail) }
 
 // refuseFor refuses a request that the caller must not repeat for a while.
 func (r Responder) refuseFor(wait time.Duration, code Code, detail string) {
 	detail = detail[:min(len(detail), maxDetail)]
-	r.send(frame{kind: refusal, id: r.id, code: code, detail: detail, timeout: wait})
+	r.send(&frame{kind: refusal, id: r.id, code: code, detail: detail, timeout: wait})
 }
 
 // send sends the response. It does not use the request's context, because a response that is slightly late is still
 // correct. It does not wait for a connection, because a caller gets its response over an existing connection only.
-func (r Responder) send(f frame) {
+func (r Responder) send(f *frame) {
 	if !r.waited {
 		return
 	}

@@ -17,6 +17,7 @@ type Coder struct {
 	buf      []byte // encoding: everything written; decoding: what follows the next field's tag
 	visited  int    // the last field that the message visited
 	decoding bool
+	plain    plainValue // the part of a Plain message that is visited next; see inner
 
 	// Decoding only.
 	next          int            // the number of the next field in buf, 0 if there is none

@@ -12,12 +12,14 @@ func NewSeeded(seed uint64) Seeded {
 }
 
 // Choose returns the seed's answer. Weighted questions are answered in proportion to the weights.
-func (s Seeded) Choose(c Choice) int {
-	random := Mix(s.seed^c.Stream.id, c.N+0x8ebc6af09c88c6e3)
-	if c.Weights != nil {
-		return weighted(random, c.Weights)
+func (s Seeded) Choose(c Choice) int { return s.answer(c.Stream, c.N, c.Alternatives, c.Weights) }
+
+func (s Seeded) answer(stream *Stream, n uint64, alternatives int, weights []uint32) int {
+	random := Mix(s.seed^stream.id, n+0x8ebc6af09c88c6e3)
+	if weights != nil {
+		return weighted(random, weights)
 	}
-	answer, _ := bits.Mul64(random, uint64(c.Alternatives))
+	answer, _ := bits.Mul64(random, uint64(alternatives))
 	return int(answer)
 }
 

@@ -37,6 +37,9 @@ func (s *Stream) Draws() uint64 { return s.draws }
 func (s *Stream) Ask(chooser Chooser, alternatives int, weights []uint32) int {
 	n := s.draws
 	s.draws++
+	if seeded, is := chooser.(Seeded); is { // the usual chooser needs no Choice, which is slow to copy
+		return seeded.answer(s, n, alternatives, weights)
+	}
 	return chooser.Choose(Choice{Kind: s.kind, Stream: s, N: n, Alternatives: alternatives, Weights: weights})
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/windtunnel/windtunnel/internal/base/garbage"
 )
 
 // dispatcher hands out runs in rounds, one per scenario and round, so that all scenarios get the same number of
@@ -21,6 +23,8 @@ type dispatcher struct {
 	mu       sync.Mutex
 	turn     int // the scenario whose turn it is
 	tallies  []*tally
+	steps    uint64     // of all runs so far
+	ballast  []byte     // makes garbage collections rarer, once the campaign is long enough to pay for its pages
 	eachLock sync.Mutex // held around Campaign.Each
 }
 
@@ -172,10 +176,17 @@ func (d *dispatcher) runOne(scenario int, ran Ran) {
 	}
 }
 
+// longCampaign is a number of steps that takes some tens of milliseconds.
+const longCampaign = 20_000
+
 // record adds a run to the tally of its scenario. It reports whether the run is the first one that failed with its key.
 func (d *dispatcher) record(scenario int, ran Ran, diverged *Divergence) (newFailure bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.steps < longCampaign && d.steps+ran.Outcome.Steps >= longCampaign {
+		d.ballast = garbage.Ballast()
+	}
+	d.steps += ran.Outcome.Steps
 	return d.tallies[scenario].add(ran, diverged, &d.campaign)
 }
 

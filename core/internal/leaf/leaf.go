@@ -15,12 +15,13 @@ type Mutex struct {
 	unlocked Edge       // the happens-before edge from Unlock to Mutex.Query; see guard_race.go
 	mu       sync.Mutex //simvet:allow leaf lock: nothing waits or yields under it
 	point    func()     // nil, except in a simulated run that switches tasks before leaf locks
+	isAlone  bool       // a simulator runs one task at a time, and nothing else takes the lock, so mu stays unused
 }
 
 // Attach gives the lock its interleaving point if signal is a simulated core.Signal. Call it before the first Lock.
 func (m *Mutex) Attach(signal notifier) {
-	if simulated, is := signal.(interface{ FinerPoint() func() }); is {
-		m.point = simulated.FinerPoint()
+	if simulated, is := signal.(interface{ LeafLocks() (func(), bool) }); is {
+		m.point, m.isAlone = simulated.LeafLocks()
 	}
 }
 
@@ -29,14 +30,20 @@ func (m *Mutex) Lock() {
 	if m.point != nil {
 		m.point()
 	}
-	m.mu.Lock()
+	m.LockNow()
 }
 
 // LockNow locks m without a task switch.
-func (m *Mutex) LockNow() { m.mu.Lock() }
+func (m *Mutex) LockNow() {
+	if !m.isAlone {
+		m.mu.Lock()
+	}
+}
 
 // Unlock unlocks m.
 func (m *Mutex) Unlock() {
-	m.unlocked.Release()
-	m.mu.Unlock()
+	if !m.isAlone {
+		m.unlocked.Release()
+		m.mu.Unlock()
+	}
 }

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/internal/base/detector"
+	"github.com/windtunnel/windtunnel/internal/base/garbage"
 	"github.com/windtunnel/windtunnel/internal/base/outfile"
-	"github.com/windtunnel/windtunnel/internal/process/garbage"
 	"github.com/windtunnel/windtunnel/internal/search/demo"
 	"github.com/windtunnel/windtunnel/internal/simlib/story"
 	"github.com/windtunnel/windtunnel/internal/simlib/story/timeline"

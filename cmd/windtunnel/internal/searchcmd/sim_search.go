@@ -12,8 +12,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/garbage"
 	"github.com/windtunnel/windtunnel/internal/base/gotool"
-	"github.com/windtunnel/windtunnel/internal/process/garbage"
 	"github.com/windtunnel/windtunnel/internal/search/assertions"
 	"github.com/windtunnel/windtunnel/internal/search/campaign"
 	"github.com/windtunnel/windtunnel/internal/search/shards"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/base/garbage"
 	"github.com/windtunnel/windtunnel/internal/base/screen"
-	"github.com/windtunnel/windtunnel/internal/process/garbage"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/accept"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
