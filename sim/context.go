@@ -81,6 +81,7 @@ func (e *env) WithTimeout(parent context.Context, d time.Duration) (context.Cont
 	return c, c.cancel
 }
 
+//go:norace
 func (e *env) newChild(parent context.Context) *simContext {
 	if detector.Built {
 		defer detector.Hide().Restore()
@@ -192,6 +193,7 @@ func (c *simContext) cancel() {
 // fire ends a context that has timed out.
 func (c *simContext) fire() { c.end(context.DeadlineExceeded) }
 
+//go:norace
 func (c *simContext) end(err error) {
 	if detector.Built {
 		defer detector.Hide().Restore()
@@ -275,6 +277,8 @@ func (c *simContext) standard() context.Context {
 }
 
 // waitUnder makes the end of ctx wake the task, which is about to park.
+//
+//go:norace
 func (t *task) waitUnder(ctx context.Context) {
 	c := simContextOf(ctx)
 	if c == nil || c.needsPolling {

@@ -72,6 +72,8 @@ func (n *network) listen(env *env, kind, addr string) (core.Endpoint, error) {
 func (e *endpoint) Addr() core.Address { return e.addr }
 
 // Send implements core.Endpoint. It is an interleaving point; on "tcp" it waits while a connection is made.
+//
+//go:norace
 func (e *endpoint) Send(ctx context.Context, to core.Address, m core.Message) error {
 	if detector.Built { // Under -race, hide the simulator's own memory accesses from the race detector.
 		defer detector.Hide().Restore()
@@ -135,6 +137,8 @@ func notDelivered(to core.Address, cause error) error {
 
 // Recv implements core.Endpoint: the most urgent message first, the oldest first within a class. A message
 // that has arrived takes precedence over an ended ctx.
+//
+//go:norace
 func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error) {
 	if detector.Built {
 		defer detector.Hide().Restore()
@@ -166,6 +170,8 @@ func (e *endpoint) Recv(ctx context.Context) (core.Address, core.Message, error)
 
 // unpack returns a packet's message, and recycles the packet. In the trace, the packet becomes the cause of what the
 // receiver does next.
+//
+//go:norace
 func (e *endpoint) unpack(p *packet) (core.Address, core.Message) {
 	from, m := p.from, core.Message{Class: p.class, Body: p.body}
 	if p.to == nil {

@@ -3,6 +3,8 @@ package sim
 import "github.com/windtunnel/windtunnel/core"
 
 // sendOn sends on a connection that this side considers open.
+//
+//go:norace
 func (e *endpoint) sendOn(side *conn, to core.Address, m core.Message, fault sendFault) error {
 	if side.pending[m.Class] >= side.link.current.Queue || fault == fullQueue {
 		return notDelivered(to, core.ErrQueueFull)

@@ -64,6 +64,8 @@ func (e *env) onReturn(f func()) {
 }
 
 // callingTask returns the calling task, for a method that may wait. For a task of a dead node it does not return.
+//
+//go:norace
 func (e *env) callingTask() *task {
 	e.world.checkCaller()
 	t := e.world.current
@@ -77,6 +79,8 @@ func (e *env) callingTask() *task {
 }
 
 // checkAlive is callingTask for methods that do not wait: they may also be called from outside the tasks.
+//
+//go:norace
 func (e *env) checkAlive() {
 	e.world.checkCaller()
 	if e.dead {

@@ -57,6 +57,8 @@ func (w *World) choose(s *choice.Stream, alternatives int, weights []uint32) int
 
 // emit adds an event to the trace and returns its ID. lane is the task or node that has the event. x and y are numbers
 // that only go into the hash of the trace.
+//
+//go:norace
 func (w *World) emit(lane *trace.Lane, kind trace.Kind, cause, x, y uint64) uint64 {
 	w.touch(touchedByEvent(kind)) // records which shared resources this step uses
 	id := w.trace.Add(w.step, w.now, lane, kind, cause, x, y)
@@ -78,6 +80,8 @@ func (t *task) yield() { t.park(waitPoint, "", t.env.world.now, t.env.world.even
 // await parks the running task. It returns nil when n is notified, core.ErrElapsed when d of the node's monotonic time
 // has passed, or the cause of ctx when ctx has ended. It is an interleaving point in every case, and a notification
 // takes precedence. verb and what describe the wait in the message of a deadlock.
+//
+//go:norace
 func (t *task) await(n *notifier, ctx context.Context, d time.Duration, verb waitVerb, what string) error {
 	if n.waiter != nil {
 		panic("sim: " + t.lane.Name() + " waits where " + n.waiter.lane.Name() + " waits already")

@@ -165,6 +165,8 @@ func (w *World) loopGuarded(done chan<- bool) {
 }
 
 // loop runs the scheduled steps and callbacks in order, and advances the virtual time, until the run ends.
+//
+//go:norace
 func (w *World) loop() {
 	w.needsAttention = true
 	for {

@@ -18,6 +18,8 @@ import (
 // loop may call an Env.
 //
 //go:norace
+//
+//go:norace
 func (w *World) checkCaller() {
 	w.heartbeat.exitIfAborted()
 	g := goroutines.Self()

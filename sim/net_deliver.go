@@ -1,6 +1,8 @@
 package sim
 
 // deliver adds a packet to the receiver's inbox.
+//
+//go:norace
 func (n *network) deliver(p *packet) {
 	target := n.target(p)
 	if target == nil {

@@ -45,6 +45,7 @@ type schedule struct {
 	stale int  // the number of stale items in the heap
 }
 
+//go:norace
 func (s *schedule) push(it item) {
 	if s.hole {
 		s.hole = false
@@ -65,6 +66,8 @@ func (s *schedule) push(it item) {
 }
 
 // pop removes and returns the earliest item; the schedule must not be empty.
+//
+//go:norace
 func (s *schedule) pop() item {
 	s.fillHole()
 	s.hole = true
@@ -72,6 +75,8 @@ func (s *schedule) pop() item {
 }
 
 // first returns the earliest item, stale or not, or nil.
+//
+//go:norace
 func (s *schedule) first() *item {
 	s.fillHole()
 	if len(s.items) == 0 {
@@ -81,6 +86,8 @@ func (s *schedule) first() *item {
 }
 
 // wouldBeFirst reports whether an item would come before all items in the schedule.
+//
+//go:norace
 func (s *schedule) wouldBeFirst(it *item) bool {
 	if !s.hole {
 		return len(s.items) == 0 || it.before(&s.items[0])
@@ -106,6 +113,8 @@ func (s *schedule) secondTask() *task {
 }
 
 // fillHole fills the hole with the last item.
+//
+//go:norace
 func (s *schedule) fillHole() {
 	if !s.hole {
 		return
@@ -121,6 +130,8 @@ func (s *schedule) fillHole() {
 }
 
 // sink puts an item at the root, and sifts it down to where it belongs.
+//
+//go:norace
 func (s *schedule) sink(it item) {
 	items := s.items
 	i := 0

@@ -87,6 +87,8 @@ func (t *task) waitsFor() string {
 const ranks = 1 << 16
 
 // start makes a task of this node that is ready to run. parent is nil if the test itself starts the task.
+//
+//go:norace
 func (e *env) start(name string, parent *task, f func()) *task {
 	w := e.world
 	// A task's unique name depends on the node's earlier starts. Record that this step uses the node's state, so that
@@ -111,6 +113,8 @@ func (e *env) start(name string, parent *task, f func()) *task {
 
 // nameTask returns the label of a new task's choices, such as "g1#0/push~2", and the name of its lane. The number makes
 // the label unique, so that no two choices have the same key. The lane leaves out the node's first incarnation.
+//
+//go:norace
 func (e *env) nameTask(name string) (label, lane string) {
 	if e.names == nil {
 		e.names = make(map[string]*int)

@@ -9,6 +9,8 @@ import (
 )
 
 // resume runs a task until it parks or ends. This is one step.
+//
+//go:norace
 func (w *World) resume(t *task) {
 	if t.env.node.paused {
 		t.env.node.holdTask(t)
@@ -25,6 +27,8 @@ func (w *World) resume(t *task) {
 
 // prefetch reads what the next step will probably need, so that it is in the CPU cache by then: with thousands of tasks
 // this saves a fifth of a step's time. It must be called between a pop of w.schedule and the next push.
+//
+//go:norace
 func (w *World) prefetch() {
 	if t := w.schedule.secondTask(); t != nil {
 		w.prefetchSink = uint64(t.due) + t.stalls.Draws()
@@ -32,6 +36,8 @@ func (w *World) prefetch() {
 }
 
 // begin begins the task's next step.
+//
+//go:norace
 func (t *task) begin() {
 	w := t.env.world
 	w.step++
@@ -53,6 +59,8 @@ func (t *task) begin() {
 // task with what it waits for, so that the code that wakes the task can find it. due may be core.Forever. verb and what
 // describe the wait for reports. cause is the trace event that counts as the cause of the next step, if the wait lasts
 // until due.
+//
+//go:norace
 func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64) {
 	if detector.Built {
 		defer detector.Hide().Restore()
@@ -89,6 +97,8 @@ func (t *task) park(verb waitVerb, what string, due time.Duration, cause uint64)
 }
 
 // continueNow continues the task without a switch, if it would be resumed next anyway, and reports whether it did.
+//
+//go:norace
 func (t *task) continueNow(due time.Duration) bool {
 	w := t.env.world
 	if w.needsAttention || w.step >= w.nextCheck || due > w.nextBoundCheck || due > w.config.Limit ||
@@ -107,6 +117,8 @@ func (t *task) continueNow(due time.Duration) bool {
 }
 
 // wake makes a parked task ready, with the given cause. It has no effect on a task that is already ready.
+//
+//go:norace
 func (w *World) wake(t *task, cause uint64) {
 	if t.woken || t.ended || t.held || t.env.dead {
 		return
@@ -122,6 +134,8 @@ func (w *World) wake(t *task, cause uint64) {
 
 // drawReady makes the choices for a task that becomes ready: by how much it is delayed, and its rank among the tasks
 // that are ready at the same time. The lowest rank runs first.
+//
+//go:norace
 func (w *World) drawReady(t *task) (stall time.Duration, rank uint16) {
 	if w.readyQueue.picker == nil {
 		rank = uint16(t.rankStream.Ask(w.chooser, ranks, nil))

@@ -14,6 +14,7 @@ func NewSeeded(seed uint64) Seeded {
 // Choose returns the seed's answer. Weighted questions are answered in proportion to the weights.
 func (s Seeded) Choose(c Choice) int { return s.answer(c.Stream, c.N, c.Alternatives, c.Weights) }
 
+//go:norace
 func (s Seeded) answer(stream *Stream, n uint64, alternatives int, weights []uint32) int {
 	random := Mix(s.seed^stream.id, n+0x8ebc6af09c88c6e3)
 	if weights != nil {

@@ -34,6 +34,8 @@ func (s *Stream) ID() uint64 { return s.id }
 func (s *Stream) Draws() uint64 { return s.draws }
 
 // Ask asks a chooser the stream's next question. weights is nil or has one entry per alternative.
+//
+//go:norace
 func (s *Stream) Ask(chooser Chooser, alternatives int, weights []uint32) int {
 	n := s.draws
 	s.draws++

@@ -7,6 +7,8 @@ import (
 )
 
 // hashBytes folds bytes into a hash, eight at a time.
+//
+//go:norace
 func hashBytes(h uint64, b []byte) uint64 {
 	h = choice.Mix(h, uint64(len(b)))
 	for len(b) >= 8 {

@@ -54,6 +54,8 @@ func (r *Recorder) Count() uint64 { return r.count }
 
 // Add hashes an event and returns its ID. cause is the ID of the event that caused it. x and y are details of the
 // event; they are only hashed.
+//
+//go:norace
 func (r *Recorder) Add(step uint64, at time.Duration, lane *Lane, kind Kind, cause, x, y uint64) uint64 {
 	r.count++
 	if r.causes != nil {

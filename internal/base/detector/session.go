@@ -143,6 +143,8 @@ func IsTask() bool { return runningCaller() != nil }
 func (v Visibility) Restore() { v.swap() }
 
 // swap gives the running task the visibility v, and returns its previous visibility. It has no effect on other callers.
+//
+//go:norace
 func (v Visibility) swap() (before Visibility) {
 	if t := runningCaller(); t != nil {
 		return Visibility{t.setHidden(v.isHidden)}
@@ -171,6 +173,8 @@ func (e *Edge) Release() { e.announce(runtime.RaceReleaseMerge) }
 func (e *Edge) Acquire() { e.announce(runtime.RaceAcquire) }
 
 // announce applies a release or acquire operation of the detector to the edge, even if the running task is hidden.
+//
+//go:norace
 func (e *Edge) announce(operation func(unsafe.Pointer)) {
 	if t := runningCaller(); t != nil {
 		wasHidden := t.setHidden(false)
