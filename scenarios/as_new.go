@@ -103,7 +103,7 @@ func mayDiffer() []string {
 		"gate.rules", "queue.Rules", "store.rules", "manager.rules", "worker.rules", "rpc.Node.observer",
 		"rpc.Node.traffic",
 		// Memory that is used again.
-		"core.Mailbox.items", "rpc.coders", "len(rpc.calls.slots)", "rpc.calls.free", "manager.Manager.encoded",
+		"core.Mailbox.items", "len(rpc.calls.slots)", "rpc.calls.free", "manager.Manager.encoded",
 		"worker.Worker.encoded",
 		// Bounded lists that remain after their jobs have expired.
 		"gate.members.before", "gate.term.nextTries", "queue.Queue.turns", "manager.Manager.lostWorkers",

@@ -44,10 +44,8 @@ func (env) Rare(string) bool { return false }
 
 func (e env) Note(event core.Event) {
 	n := e.node
-	select {
-	case <-n.dead: // a dead node records nothing, not even from deferred calls
+	if n.isDead.Load() { // a dead node records nothing, not even from deferred calls
 		return
-	default:
 	}
 	if n.config.Observe != nil {
 		n.config.Observe(Observation{At: e.Now(), Node: n.config.Name, Event: event})

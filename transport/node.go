@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -30,13 +31,13 @@ type Node struct {
 	context    context.Context
 	cancel     context.CancelFunc
 	dead       chan struct{} // closed when the node has died: every later call of a task ends that task
+	isDead     atomic.Bool   // the same, cheaper to read; set under mu, just before dead is closed
 	tasks      tasks
 	goroutines sync.WaitGroup // the goroutines of all endpoints
 
 	mu        sync.Mutex
 	endpoints map[*endpoint]struct{}
 	failure   error
-	isDead    bool
 	stopping  bool
 }
 
@@ -151,9 +152,9 @@ func (n *Node) Wait(ctx context.Context) error {
 // die ends the node immediately. Only the first call has an effect.
 func (n *Node) die(failure error) {
 	n.mu.Lock()
-	first := !n.isDead
+	first := !n.isDead.Swap(true)
 	if first {
-		n.isDead, n.failure = true, failure
+		n.failure = failure
 		close(n.dead)
 	}
 	n.mu.Unlock()
@@ -179,7 +180,7 @@ func (n *Node) openEndpoints() []*endpoint {
 func (n *Node) adopt(e *endpoint) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.isDead || n.stopping {
+	if n.isDead.Load() || n.stopping {
 		return false
 	}
 	n.endpoints[e] = struct{}{}
@@ -196,9 +197,7 @@ func (n *Node) forget(e *endpoint) {
 // exitIfDead ends the calling goroutine if its node has died: its deferred calls run, and recover returns nil in
 // them.
 func (n *Node) exitIfDead() {
-	select {
-	case <-n.dead:
+	if n.isDead.Load() {
 		runtime.Goexit()
-	default:
 	}
 }

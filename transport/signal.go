@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -10,18 +11,32 @@ import (
 
 // signal implements core.Signal. Any goroutine may call Notify.
 type signal struct {
-	node    *Node
-	pending chan struct{} // holds the remembered notification
-	waiting atomic.Bool
-	timer   *time.Timer // the waiter's timer, kept for the next wait
+	node     *Node
+	notified atomic.Bool   // the remembered notification
+	wake     chan struct{} // capacity 1; makes the waiter look at notified and at the time, perhaps in vain
+	waiting  atomic.Bool
+
+	// Only the waiter uses these.
+	timer    *time.Timer  // sends to wake; nil before the first wait with a limit
+	timerDue core.Instant // when the timer fires, or has fired; 0 if it is stopped
 }
 
-func newSignal(n *Node) *signal { return &signal{node: n, pending: make(chan struct{}, 1)} }
+// maxLeftRunning is the longest wait whose timer is not stopped when the wait ends early. Most waits do, such as those
+// for replies, and the next ones then need no timer of their own. A running timer keeps its signal in memory.
+const maxLeftRunning = 10 * time.Second
+
+func newSignal(n *Node) *signal { return &signal{node: n, wake: make(chan struct{}, 1)} }
 
 func (s *signal) Notify() {
+	if !s.notified.Swap(true) {
+		s.wakeWaiter()
+	}
+}
+
+func (s *signal) wakeWaiter() {
 	select {
-	case s.pending <- struct{}{}:
-	default: // a notification is pending already
+	case s.wake <- struct{}{}:
+	default: // the waiter will wake anyway
 	}
 }
 
@@ -32,55 +47,55 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 	defer s.waiting.Store(false)
 	s.node.exitIfDead()
 	s.node.perturb.delay() // a random delay, if a test has asked for it
-	if s.takePending() {
-		return nil
+	if d > maxLeftRunning {
+		defer s.stopTimer()
 	}
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
+	var deadline core.Instant // 0 until the clock is read
+	for !s.notified.Swap(false) {
+		if ctx.Err() != nil {
+			return s.unlessNotified(context.Cause(ctx))
+		}
+		if d != core.Forever {
+			now := env{s.node}.Now()
+			if deadline = cmp.Or(deadline, now.Add(max(d, 0))); now >= deadline {
+				return s.unlessNotified(core.ErrElapsed)
+			}
+			s.wakeBy(deadline, now)
+		}
+		select {
+		case <-s.wake:
+		case <-ctx.Done():
+		case <-s.node.dead:
+		}
+		s.node.exitIfDead() // also when the node died just as the wait ended
 	}
-	if d <= 0 {
-		return core.ErrElapsed
-	}
-	err := s.park(ctx, d)
-	s.node.exitIfDead()                // also when the node died just as the wait ended
-	if err != nil && s.takePending() { // a notification at the same moment takes precedence
+	return nil
+}
+
+// unlessNotified gives precedence to a notification that came just before the end of a wait.
+func (s *signal) unlessNotified(err error) error {
+	if s.notified.Swap(false) {
 		return nil
 	}
 	return err
 }
 
-func (s *signal) takePending() bool {
-	select {
-	case <-s.pending:
-		return true
-	default:
-		return false
+// wakeBy makes sure that the timer fires at the deadline, or before it.
+func (s *signal) wakeBy(deadline, now core.Instant) {
+	if now < s.timerDue && s.timerDue <= deadline {
+		return
 	}
-}
-
-func (s *signal) park(ctx context.Context, d time.Duration) error {
-	var elapsed <-chan time.Time
-	if d != core.Forever {
-		elapsed = s.arm(d)
-		defer s.timer.Stop()
-	}
-	select {
-	case <-s.pending:
-		return nil
-	case <-elapsed:
-		return core.ErrElapsed
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-s.node.dead:
-		return nil // Wait ends the task
-	}
-}
-
-func (s *signal) arm(d time.Duration) <-chan time.Time {
+	s.timerDue = deadline
 	if s.timer == nil {
-		s.timer = time.NewTimer(d)
+		s.timer = time.AfterFunc(deadline.Sub(now), s.wakeWaiter)
 	} else {
-		s.timer.Reset(d) // a stopped timer's channel holds nothing stale since Go 1.23
+		s.timer.Reset(deadline.Sub(now))
 	}
-	return s.timer.C
+}
+
+func (s *signal) stopTimer() {
+	if s.timerDue != 0 {
+		s.timer.Stop()
+		s.timerDue = 0
+	}
 }

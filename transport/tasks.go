@@ -66,7 +66,7 @@ func (e env) Go(name string, f func()) {
 	n := e.node
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.isDead {
+	if n.isDead.Load() {
 		return
 	}
 	n.tasks.begin(name)

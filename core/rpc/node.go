@@ -51,7 +51,7 @@ func New(env core.Env, endpoint core.Endpoint, config Config) (*Node, error) {
 	signal := env.NewSignal()
 	n.calls.mu.Attach(signal)
 	n.requests.mu.Attach(signal)
-	n.coders.mu.Attach(signal)
+	n.coders.point.Attach(signal)
 	n.outgoing.mu.Attach(signal)
 	n.calls.start(env, n.config.CallsOut)
 	n.requests.start(n.config.CallsIn)

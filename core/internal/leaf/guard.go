@@ -45,7 +45,7 @@ func Wake(signal notifier) { signal.Notify() }
 
 // Query calls f while it holds m. Unlike with Lock, the simulator does not switch to another task here.
 func (m *Mutex) Query(f func()) {
-	m.LockNow()
+	m.lockNow()
 	defer m.Unlock()
 	f()
 }

@@ -27,14 +27,19 @@ func (m *Mutex) Attach(signal notifier) {
 
 // Lock locks m. Other tasks may run first.
 func (m *Mutex) Lock() {
+	m.Yield()
+	m.lockNow()
+}
+
+// Yield lets other tasks run wherever Lock would.
+func (m *Mutex) Yield() {
 	if m.point != nil {
 		m.point()
 	}
-	m.LockNow()
 }
 
-// LockNow locks m without a task switch.
-func (m *Mutex) LockNow() {
+// lockNow locks m without a task switch.
+func (m *Mutex) lockNow() {
 	if !m.isAlone {
 		m.mu.Lock()
 	}
