@@ -61,7 +61,7 @@ type aimedFault struct {
 
 // aimer injects faults one after another, each at its moment.
 type aimer struct {
-	*Stage
+	stage     *Stage
 	draw      func(label string) aimedFault
 	nextFault int    // index of the next fault
 	maxFaults int    // number of faults in the run
@@ -85,7 +85,7 @@ const momentWait = 5 * time.Second
 
 // aimFaults schedules the aimed faults of a run. Their count is drawn from numbers, and draw draws each fault.
 func (s *Stage) aimFaults(draw func(label string) aimedFault, numbers ...int) {
-	a := &aimer{Stage: s, draw: draw, maxFaults: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
+	a := &aimer{stage: s, draw: draw, maxFaults: check.Draw(s.Run, "aimed faults", numbers...), isDue: true}
 	begin := a.aimAtMessages
 	if !s.generated.aimsAtMessages {
 		s.watch(a.observe)
@@ -101,10 +101,10 @@ func (a *aimer) prepare(moments []moment) {
 	if a.nextFault == a.maxFaults {
 		return
 	}
-	a.next = check.Draw(a.Run, a.label()+" comes when", slices.Concat(moments, a.generated.moments)...)
-	a.skip, a.isDue = check.Draw(a.Run, a.label()+" skips", 0, 0, 1, 2, 5), false
+	a.next = check.Draw(a.stage.Run, a.label()+" comes when", slices.Concat(moments, a.stage.generated.moments)...)
+	a.skip, a.isDue = check.Draw(a.stage.Run, a.label()+" skips", 0, 0, 1, 2, 5), false
 	prepared := a.nextFault
-	a.World.After(momentWait, "aim", func() {
+	a.stage.World.After(momentWait, "aim", func() {
 		if a.nextFault == prepared {
 			a.next, a.skip = momentOf[fact.Applied](""), 0
 		}
@@ -121,11 +121,11 @@ func (a *aimer) observe(o sim.Observation) {
 	}
 	a.isDue = true
 	worker := a.workerNear(o)
-	a.World.After(0, "aim", func() {
+	a.stage.World.After(0, "aim", func() {
 		const ms = time.Millisecond
 		f := a.draw(a.label())
-		delay := check.Draw(a.Run, a.label()+" is delayed by", 0, 0, ms/2, 3*ms/2, 4*ms, 25*ms, 400*ms)
-		a.World.After(delay, string(f.kind), func() {
+		delay := check.Draw(a.stage.Run, a.label()+" is delayed by", 0, 0, ms/2, 3*ms/2, 4*ms, 25*ms, 400*ms)
+		a.stage.World.After(delay, string(f.kind), func() {
 			a.recordCoverage(f, a.next.name)
 			a.inject(f, worker)
 			a.nextFault++
@@ -136,7 +136,9 @@ func (a *aimer) observe(o sim.Observation) {
 
 // recordCoverage records the kind of a fault and its moment as a coverage state, so that a search favors the scenario
 // while it finds new combinations.
-func (a *aimer) recordCoverage(f aimedFault, at string) { a.Run.Reached(string(f.kind) + " at: " + at) }
+func (a *aimer) recordCoverage(f aimedFault, at string) {
+	a.stage.Run.Reached(string(f.kind) + " at: " + at)
+}
 
 // place identifies a worker by the number of its datacenter, and its number within that datacenter.
 type place struct{ dc, worker int }
@@ -151,13 +153,13 @@ func (a *aimer) workerNear(o sim.Observation) place {
 		name = f.Worker
 	}
 	var all, managed []place
-	for dc := range a.Shape.Datacenters {
-		for i := range a.Shape.Workers {
+	for dc := range a.stage.Shape.Datacenters {
+		for i := range a.stage.Shape.Workers {
 			if topo.Worker(dc, i) == name {
 				return place{dc, i}
 			}
 			all = append(all, place{dc, i})
-			if slices.Contains(a.audit.Shape.ManagersOf(topo.Datacenter(dc)), name) {
+			if slices.Contains(a.stage.audit.Shape.ManagersOf(topo.Datacenter(dc)), name) {
 				managed = append(managed, place{dc, i})
 			}
 		}
@@ -171,9 +173,9 @@ func (a *aimer) workerNear(o sim.Observation) place {
 // inject begins a fault near a worker, unless the scenario has ended and the audit is checking that the cluster still
 // works (Settling).
 func (a *aimer) inject(f aimedFault, near place) {
-	if !a.audit.Settling {
+	if !a.stage.audit.Settling {
 		kind := faultNamed(f.kind)
-		kind.inject(a.newInjection(fault{faultKind: kind, lasts: f.lasts, near: near}, a))
+		kind.inject(a.stage.newInjection(fault{faultKind: kind, lasts: f.lasts, near: near}, a))
 	}
 }
 
@@ -182,19 +184,19 @@ func (a *aimer) inject(f aimedFault, near place) {
 func (a *aimer) beginFault(worker string) (healed func()) {
 	a.openFaults, a.unsettled = a.openFaults+1, a.unsettled+1
 	a.mayLoseWorker = a.mayLoseWorker || worker != ""
-	a.audit.Disturbed = a.World.Now() + time.Hour // nodes may be unreachable until healed resets this time
-	a.audit.Model.Disturb(worker)
+	a.stage.audit.Disturbed = a.stage.World.Now() + time.Hour // nodes may be unreachable until healed resets this time
+	a.stage.audit.Model.Disturb(worker)
 	return func() {
 		a.openFaults--
 		if a.openFaults == 0 {
-			a.audit.Disturbed = a.World.Now()
+			a.stage.audit.Disturbed = a.stage.World.Now()
 		}
-		settle := a.audit.SettleTime()
+		settle := a.stage.audit.SettleTime()
 		if a.mayLoseWorker {
-			settle += a.audit.LossTime()
+			settle += a.stage.audit.LossTime()
 		}
 		// MaybeAfter is like After, but the run may end before the callback is due.
-		a.World.MaybeAfter(settle, "recovered", func() {
+		a.stage.World.MaybeAfter(settle, "recovered", func() {
 			a.unsettled--
 			a.mayLoseWorker = a.mayLoseWorker && a.unsettled > 0
 		})

@@ -19,11 +19,11 @@ import (
 func (a *aimer) aimAtMessages() {
 	// seenBy maps each kind of message to the number, from 1, of the latest fault for which it was a candidate.
 	kinds, seenBy := invariant.MessageKinds{}, map[string]int{}
-	oneIn := check.Draw(a.Run, "kinds of messages for each fault", uint32(24), 16, 8)
+	oneIn := check.Draw(a.stage.Run, "kinds of messages for each fault", uint32(24), 16, 8)
 	// hinders says whether messages are also lost or delayed while the cluster recovers from a fault.
-	hinders := check.Draw(a.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)
+	hinders := check.Draw(a.stage.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)
 	a.isDue = false
-	a.World.AddRule("aimed fault", func(p sim.Packet) sim.Verdict {
+	a.stage.World.AddRule("aimed fault", func(p sim.Packet) sim.Verdict {
 		if a.maxFaults == 0 || isLedgerPacket(p) {
 			return sim.NextRule()
 		}
@@ -37,9 +37,9 @@ func (a *aimer) aimAtMessages() {
 		}
 		seenBy[kind] = a.nextFault + 1
 		switch {
-		case a.nextFault < a.maxFaults && a.World.Chance(choice.Fault, a.label()+" comes at "+kind, 1, outOf):
+		case a.nextFault < a.maxFaults && a.stage.World.Chance(choice.Fault, a.label()+" comes at "+kind, 1, outOf):
 			return a.hit(p, kind)
-		case hinders && a.unsettled > 0 && a.World.Chance(choice.Fault, a.label()+" hinders "+kind, 1, outOf):
+		case hinders && a.unsettled > 0 && a.stage.World.Chance(choice.Fault, a.label()+" hinders "+kind, 1, outOf):
 			return a.dropOrDelay(a.label()+" delays "+kind+" by", nil)
 		}
 		return sim.NextRule()
@@ -50,8 +50,8 @@ func (a *aimer) aimAtMessages() {
 func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 	near := a.aimAt(p, kind)
 	a.isDue = true
-	a.World.After(0, "aim", func() {
-		for range check.Draw(a.Run, a.label()+" is the first of", 1, 1, 2) {
+	a.stage.World.After(0, "aim", func() {
+		for range check.Draw(a.stage.Run, a.label()+" is the first of", 1, 1, 2) {
 			if f := a.draw(a.label()); f.kind != "" {
 				a.recordCoverage(f, kind+", delayed by "+a.delayed.String())
 				a.inject(f, near)
@@ -61,7 +61,7 @@ func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 		a.isDue = false
 	})
 	if a.outlivesSender { // the message is to arrive after its sender has been replaced
-		return a.delayPacket(check.Draw(a.Run, a.label()+" is outlived by", quickTimeout*4/5, 3*quickTimeout))
+		return a.delayPacket(check.Draw(a.stage.Run, a.label()+" is outlived by", quickTimeout*4/5, 3*quickTimeout))
 	}
 	return a.dropOrDelay(a.label()+" delays its message by", a.longDelays)
 }
@@ -70,7 +70,7 @@ func (a *aimer) hit(p sim.Packet, kind string) sim.Verdict {
 func (a *aimer) aimAt(p sim.Packet, kind string) place {
 	a.link, a.method = p.Link, methodOf(kind)
 	end := max(p.Link.From, p.Link.To) // the names of workers sort last, and then the names of managers
-	return a.workerNear(sim.Observation{Node: end, Step: a.World.Step()})
+	return a.workerNear(sim.Observation{Node: end, Step: a.stage.World.Step()})
 }
 
 // methodOf returns the RPC method with which the name of a kind of message begins.
@@ -85,7 +85,8 @@ func isLedgerPacket(p sim.Packet) bool { return p.Link.From == topo.Ledger || p.
 // considered lost.
 func (a *aimer) dropOrDelay(label string, long []time.Duration) sim.Verdict {
 	const lost = 0
-	delay := check.Draw(a.Run, label, append([]time.Duration{quickTimeout * 4 / 5, lost, lost, quickTimeout * 9 / 5},
+	delay := check.Draw(a.stage.Run, label, append(
+		[]time.Duration{quickTimeout * 4 / 5, lost, lost, quickTimeout * 9 / 5},
 		long...)...)
 	a.mayLoseWorker = a.mayLoseWorker || slices.Contains(long, delay)
 	return a.delayPacket(delay)
@@ -96,7 +97,7 @@ func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
 	a.delayed = delay
 	// The audit counts the delay as a fault: beginFault records its beginning, and returns the function that records
 	// its end.
-	a.World.After(delay, "delivered", a.beginFault(""))
+	a.stage.World.After(delay, "delivered", a.beginFault(""))
 	if delay == 0 {
 		return sim.DropPacket()
 	}

@@ -135,7 +135,7 @@ func (*slowArchive) Maintain(context.Context) {}
 
 func (r *callsRun) startFaults() {
 	kinds := invariant.MessageKinds{}
-	r.World.AddRule("any message", func(p sim.Packet) sim.Verdict {
+	r.stage.World.AddRule("any message", func(p sim.Packet) sim.Verdict {
 		kind := kinds.Name(p.Body)
 		if !r.hits(&r.messages, kind, kind) {
 			return sim.NextRule()
@@ -144,37 +144,38 @@ func (r *callsRun) startFaults() {
 		if r.delayed == 0 {
 			fate = isLost
 		}
-		r.Run.Reached(kind + " " + fate)
+		r.stage.Run.Reached(kind + " " + fate)
 		return verdict
 	})
-	if kind := check.Draw(r.Run, "the recovery follows", "", isolateWorker, isolateWorker, managerRestart); kind != "" {
+	kind := check.Draw(r.stage.Run, "the recovery follows", "", isolateWorker, isolateWorker, managerRestart)
+	if kind != "" {
 		f := aimedFault{kind: kind}
 		if kind == isolateWorker {
 			f.lasts = quickGateTimeout
 		}
-		r.World.After(recoveryAt, "aim", func() { r.inject(f, place{}) })
+		r.stage.World.After(recoveryAt, "aim", func() { r.inject(f, place{}) })
 	}
-	r.hasData = check.Draw(r.Run, "the first job is large", false, true)
+	r.hasData = check.Draw(r.stage.Run, "the first job is large", false, true)
 	r.startScript()
-	r.Client(1, r.visit)
+	r.stage.Client(1, r.visit)
 }
 
 // hits reports whether the next fault of the candidates c is injected at a target. label names the target in failure
 // files.
 func (r *callsRun) hits(c *candidates, target, label string) bool {
 	faults := 1 + r.nextFault + r.callFaults
-	if r.audit.Settling || c.seenBy[target] == faults {
+	if r.stage.audit.Settling || c.seenBy[target] == faults {
 		return false
 	}
 	oneIn, left := c.oneIn, &c.left
 	switch {
 	case c.seenBy[target] > 0:
 		oneIn *= 8
-	case r.World.Now() >= recoveryAt:
+	case r.stage.World.Now() >= recoveryAt:
 		oneIn, left = 4, &c.leftLate
 	}
 	c.seenBy[target] = faults
-	if *left == 0 || !r.World.Chance(choice.Fault, "a fault comes at "+label, 1, oneIn) {
+	if *left == 0 || !r.stage.World.Chance(choice.Fault, "a fault comes at "+label, 1, oneIn) {
 		return false
 	}
 	*left--
@@ -212,27 +213,27 @@ func (d director) Aim(site *intercept.Site) (stalls bool) {
 	if detector.Built { // with -race, hide the scenario's own work from the race detector
 		defer detector.Hide().Restore()
 	}
-	isRefused := d.refused == d.node && d.World.Chance(choice.Fault, "a fault follows a full queue", 1, 2)
+	isRefused := d.refused == d.node && d.stage.World.Chance(choice.Fault, "a fault follows a full queue", 1, 2)
 	d.refused = ""
 	if d.node == topo.Client(0) || !isRefused && !d.hits(&d.calls, site.Places[0], site.Function) {
 		return false
 	}
 	const stop, timeout, both = "a stop", "a timeout", "a stop while it stalls"
-	fault := check.Draw(d.Run, site.Function+" meets", stop, both, both, timeout, timeout)
+	fault := check.Draw(d.stage.Run, site.Function+" meets", stop, both, both, timeout, timeout)
 	d.mayLoseWorker, d.callFaults = true, d.callFaults+1
 	if fault != stop {
 		var links []sim.Link
-		for _, other := range d.World.Nodes() {
+		for _, other := range d.stage.World.Nodes() {
 			links = append(links, sim.Link{From: other.Name(), To: d.node})
 		}
-		d.holdFor(stall, d.beginFault(""), links...)
+		d.stage.holdFor(stall, d.beginFault(""), links...)
 	}
 	if fault != timeout {
 		down := time.Duration(0)
 		if d.node == topo.Client(1) {
 			down = neverHealed
 		}
-		d.restart(d.node, true, down, d.beginFault("")) // true: the node shuts down instead of crashing
+		d.stage.restart(d.node, true, down, d.beginFault("")) // true: the node shuts down instead of crashing
 	}
 	return fault != stop
 }
@@ -240,7 +241,7 @@ func (d director) Aim(site *intercept.Site) (stalls bool) {
 // Met implements intercept.Director. It records as coverage states that an event, such as a timeout, has hit a call.
 func (d director) Met(site *intercept.Site, e intercept.Event) {
 	for _, place := range site.Places {
-		d.Run.Reached(intercept.State(place, e))
+		d.stage.Run.Reached(intercept.State(place, e))
 	}
 }
 
@@ -266,7 +267,7 @@ func (d director) Duplicates(m core.Message) bool {
 	if !d.hits(&d.copies, kind, "a copy of "+kind) {
 		return false
 	}
-	d.Run.Reached(kind + " " + isDuplicated)
+	d.stage.Run.Reached(kind + " " + isDuplicated)
 	return true
 }
 
@@ -275,40 +276,40 @@ func (d director) SendsCopy() {
 	if detector.Built {
 		defer detector.Hide().Restore()
 	}
-	d.audit.NextIsCopy = true
+	d.stage.audit.NextIsCopy = true
 }
 
 const visitJob = "visit"
 
 // visit is a second client that makes each kind of call, about a job of its own, until it is stopped.
 func (r *callsRun) visit(env core.Env, c *client.Client) {
-	for len(r.running) == 0 && r.World.Now() < 5*time.Second && env.Context().Err() == nil {
-		r.sleep(env, 100*time.Millisecond)
+	for len(r.running) == 0 && r.stage.World.Now() < 5*time.Second && env.Context().Err() == nil {
+		r.stage.sleep(env, 100*time.Millisecond)
 	}
 	defer r.beginFault("")()
-	ctx, model := env.Context(), r.audit.Model
+	ctx, model := env.Context(), r.stage.audit.Model
 	spec := r.spec(visitJob, 2*shortJob, 1)
 	if r.usesFiles {
 		target := &spec.Workflows[0].Target
 		target.Method, target.Uploads = "POST", []load.Upload{{Path: "a.png", Size: 2 << 20, SHA256: []byte{1}}}
 	}
 	spec.Deadline, spec.Extensions, spec.Extension = shortJob, protocol.MaxExtensions, time.Minute
-	submitted, err := r.audit.Register(env, c, spec)
+	submitted, err := r.stage.audit.Register(env, c, spec)
 	if err != nil || ctx.Err() != nil {
 		return // The reference model judges the error.
 	}
 	job, session := submitted.Job, c.Follow(submitted)
-	r.audit.Witness(c, session, spec) // the invariants check what this session receives
+	r.stage.audit.Witness(c, session, spec) // the invariants check what this session receives
 	dawdle := func(protocol.JobStatus) { _ = env.Sleep(context.Background(), 300*time.Millisecond) }
 	_, _ = session.Subscribe("slow", client.Callbacks{Status: dawdle})
-	_, _ = r.audit.Status(env, c, job)
+	_, _ = r.stage.audit.Status(env, c, job)
 	_, _ = model.List(ctx, c, 0)
 	_, _ = model.ListResults(ctx, c, "", 0)
 	_, _ = model.KeptFile(ctx, c, "k1")
-	r.sleep(env, shortJob)
+	r.stage.sleep(env, shortJob)
 	_, _ = model.Change(ctx, c, protocol.Change{Job: job, Workflow: "wf", Rate: load.PerSecond(5)})
-	if check.Draw(r.Run, "the visitor cancels", false, true) {
-		_, _ = r.audit.Cancel(env, c, job, "enough")
+	if check.Draw(r.stage.Run, "the visitor cancels", false, true) {
+		_, _ = r.stage.audit.Cancel(env, c, job, "enough")
 	}
 	_, _ = session.Wait(ctx)
 	if r.usesFiles && ctx.Err() == nil { // The gate is still storing the result.

@@ -83,7 +83,7 @@ const (
 
 // generatedClient is one client of a generated scenario.
 type generatedClient struct {
-	*Stage
+	stage *Stage
 	*generatedRun
 	env      core.Env
 	client   *client.Client
@@ -94,10 +94,10 @@ type generatedClient struct {
 // play submits a few jobs, one after another or together, acts on them while they run, and waits for all.
 func (a *generatedClient) play() {
 	if a.submitDelay > 0 {
-		a.sleep(a.env, a.submitDelay)
+		a.stage.sleep(a.env, a.submitDelay)
 	}
 	for tries := 0; !a.hasDatacenter && tries < 20; tries++ { // A manager that boots before the gate registers late.
-		a.sleep(a.env, 100*time.Millisecond)
+		a.stage.sleep(a.env, 100*time.Millisecond)
 	}
 	users := core.NewGroup(a.env, a.env.Context())
 	if a.index == 0 && a.faults != nil {
@@ -106,46 +106,47 @@ func (a *generatedClient) play() {
 			return nil
 		})
 	}
-	for n := range check.Draw(a.Run, "jobs of "+topo.Client(a.index), a.jobCounts...) {
+	for n := range check.Draw(a.stage.Run, "jobs of "+topo.Client(a.index), a.jobCounts...) {
 		spec := a.jobs.Job("j-" + oneBased(a.index) + "-" + oneBased(n))
-		job, err := a.audit.Register(a.env, a.client, spec)
+		job, err := a.stage.audit.Register(a.env, a.client, spec)
 		if err != nil {
 			a.reachRefusal(err)
 			continue
 		}
 		known := knownJob{job.Job, spec, a.index}
 		a.knownJobs = append(a.knownJobs, known)
-		if a.unattended && check.Draw(a.Run, spec.Name+" is left alone", false, true) {
+		if a.unattended && check.Draw(a.stage.Run, spec.Name+" is left alone", false, true) {
 			users.Go("absent/"+job.Job, func(context.Context) error { return a.leaveAlone(known) })
 			continue
 		}
 		var reader *slowReader
 		session := a.client.FollowWith(job, func(session *client.Session) {
 			if a.slowBegin > 0 {
-				a.sleep(a.env, a.slowBegin)
+				a.stage.sleep(a.env, a.slowBegin)
 			}
 			if session.Books().Status.Job != "" {
-				a.Run.Errorf("the session of job %s has a push before its subscriptions are added", job.Job)
+				a.stage.Run.Errorf("the session of job %s has a push before its subscriptions are added", job.Job)
 			}
-			a.audit.Witness(a.client, session, spec)
+			a.stage.audit.Witness(a.client, session, spec)
 			if a.slowReaders {
-				reader = a.readSlowly(a.env, session)
+				reader = a.stage.readSlowly(a.env, session)
 			}
 		})
 		a.followed[job.Job] = true
 		users.Go("user/"+job.Job, func(context.Context) error { return a.use(known, session, reader) })
 		if len(a.jobCounts) > 1 { // otherwise the jobs follow without a pause, so that they compete
-			a.sleep(a.env, check.Draw(a.Run, spec.Name+" is followed by a pause of", 0, 0, time.Second, 3*time.Second))
+			pause := check.Draw(a.stage.Run, spec.Name+" is followed by a pause of", 0, 0, time.Second, 3*time.Second)
+			a.stage.sleep(a.env, pause)
 		}
 	}
 	_ = users.Wait()
-	if a.audit.Ran(lateWorkerName) {
-		a.Run.Reached("a late worker ran load")
+	if a.stage.audit.Ran(lateWorkerName) {
+		a.stage.Run.Reached("a late worker ran load")
 	}
-	a.waitForJobCleanup(a.env)
+	a.stage.waitForJobCleanup(a.env)
 	// Returning would cut a fault or an action short.
-	for a.World.Now() < a.audit.Disturbed || a.activeActions > 0 {
-		a.sleep(a.env, time.Second)
+	for a.stage.World.Now() < a.stage.audit.Disturbed || a.activeActions > 0 {
+		a.stage.sleep(a.env, time.Second)
 	}
 }
 
@@ -153,11 +154,11 @@ func (a *generatedClient) play() {
 func (a *generatedClient) reachRefusal(err error) {
 	switch {
 	case errors.Is(err, rpc.NotPermitted):
-		a.Run.Reached("a request was not permitted")
+		a.stage.Run.Reached("a request was not permitted")
 	case errors.Is(err, rpc.Busy):
-		a.Run.Reached("a submission was refused for now")
+		a.stage.Run.Reached("a submission was refused for now")
 	case errors.Is(err, rpc.Invalid):
-		a.Run.Reached("an invalid request was refused")
+		a.stage.Run.Reached("an invalid request was refused")
 	}
 }
 
@@ -168,9 +169,9 @@ func (g *generatedRun) actNow(label string, actions ...action) {
 	}
 	job := g.knownJobs[len(g.knownJobs)-1]
 	a := g.clients[slices.IndexFunc(g.clients, func(a *generatedClient) bool { return a.index == job.owner })]
-	what := check.Draw(a.Run, label+" is", actions...)
+	what := check.Draw(a.stage.Run, label+" is", actions...)
 	g.activeActions++
-	a.Host.Workload(topo.Client(a.index), label, func(core.Env) {
+	a.stage.Host.Workload(topo.Client(a.index), label, func(core.Env) {
 		a.act(what, job, label)
 		g.activeActions--
 	})
@@ -208,8 +209,8 @@ func (s *Stage) submitDuringFailovers() {
 // leaveAlone only asks for the status of a job, which does not count as following it.
 func (a *generatedClient) leaveAlone(job knownJob) error {
 	for {
-		a.sleep(a.env, time.Second)
-		if status, err := a.audit.Status(a.env, a.client, job.id); err != nil || status.State.Terminal() {
+		a.stage.sleep(a.env, time.Second)
+		if status, err := a.stage.audit.Status(a.env, a.client, job.id); err != nil || status.State.Terminal() {
 			return nil //nolint:nilerr // the reference model judges the error
 		}
 	}
@@ -218,84 +219,85 @@ func (a *generatedClient) leaveAlone(job knownJob) error {
 // use takes a few random actions while a job runs, and asks for the job's status after its end.
 func (a *generatedClient) use(own knownJob, session *client.Session, reader *slowReader) error {
 	const ms = time.Millisecond
-	for n := 0; n < 8 && !a.audit.Ended(own.id) && a.env.Context().Err() == nil; n++ {
+	for n := 0; n < 8 && !a.stage.audit.Ended(own.id) && a.env.Context().Err() == nil; n++ {
 		label := own.spec.Name + " action " + oneBased(n)
-		a.sleep(a.env, check.Draw(a.Run, label+" after", 700*ms, 0, 200*ms, 1300*ms)+a.extraPause)
+		a.stage.sleep(a.env, check.Draw(a.stage.Run, label+" after", 700*ms, 0, 200*ms, 1300*ms)+a.extraPause)
 		job := own
-		if len(a.knownJobs) > 1 && check.Draw(a.Run, label+" is about another job", false, false, true) {
+		if len(a.knownJobs) > 1 && check.Draw(a.stage.Run, label+" is about another job", false, false, true) {
 			job = a.knownJobs[a.env.Rand().IntN(len(a.knownJobs))]
 		}
-		a.act(check.Draw(a.Run, label, a.actions...), job, label)
-		a.audit.Model.CheckSoFar(session)
+		a.act(check.Draw(a.stage.Run, label, a.actions...), job, label)
+		a.stage.audit.Model.CheckSoFar(session)
 	}
-	a.await(a.env, session, maxJobWait)
+	a.stage.await(a.env, session, maxJobWait)
 	if reader != nil {
 		session.Close()
 		reader.check()
 	}
 	a.act(listJobs, own, own.spec.Name)
-	a.sleep(a.env, check.Draw(a.Run, own.spec.Name+" is asked for after", 0, 1500*ms, 6500*ms))
+	a.stage.sleep(a.env, check.Draw(a.stage.Run, own.spec.Name+" is asked for after", 0, 1500*ms, 6500*ms))
 	a.act(askStatus, own, "")
 	return nil
 }
 
 // act does something with a job. The reference model checks the response.
 func (a *generatedClient) act(what action, job knownJob, label string) {
-	ctx, model := a.env.Context(), a.audit.Model
+	ctx, model := a.env.Context(), a.stage.audit.Model
 	var err error
 	switch what {
 	case askStatus:
-		_, err = a.audit.Status(a.env, a.client, job.id)
+		_, err = a.stage.audit.Status(a.env, a.client, job.id)
 	case listJobs:
-		_, err = model.List(ctx, a.client, check.Draw(a.Run, label+" lists", uint32(0), 1, 2))
+		_, err = model.List(ctx, a.client, check.Draw(a.stage.Run, label+" lists", uint32(0), 1, 2))
 	case setRate, pauseLoad, changeNow:
 		err = a.change(what, job, label)
 	case cancelJob, cancelNow:
-		if what == cancelNow || check.Draw(a.Run, label+" cancels", false, true) {
-			_, err = a.audit.Cancel(a.env, a.client, job.id, label)
+		if what == cancelNow || check.Draw(a.stage.Run, label+" cancels", false, true) {
+			_, err = a.stage.audit.Cancel(a.env, a.client, job.id, label)
 		}
 	case submitJob:
-		a.runTogether(a.env, a.client, []protocol.JobSpec{a.jobs.Job(strings.ReplaceAll(label, " ", "-"))})
+		a.stage.runTogether(a.env, a.client, []protocol.JobSpec{a.jobs.Job(strings.ReplaceAll(label, " ", "-"))})
 	case resubmit:
 		// An idempotency key belongs to a team of clients, and may name a different job once its job has ended.
-		if job.owner == a.index && a.followed[job.id] && !a.audit.Ended(job.id) && (a.policy == nil || a.index != 1) {
+		if job.owner == a.index && a.followed[job.id] && !a.stage.audit.Ended(job.id) &&
+			(a.policy == nil || a.index != 1) {
 			job.spec.Criteria = label
-			job.spec.AcceptLost = job.spec.AcceptLost != check.Draw(a.Run, label+" is another job", false, true)
-			_, err = a.audit.Register(a.env, a.client, job.spec)
+			job.spec.AcceptLost = job.spec.AcceptLost != check.Draw(a.stage.Run, label+" is another job", false, true)
+			_, err = a.stage.audit.Register(a.env, a.client, job.spec)
 		}
 	case followJob:
-		if !a.followed[job.id] && !a.audit.Ended(job.id) && !a.unattended {
+		if !a.followed[job.id] && !a.stage.audit.Ended(job.id) && !a.unattended {
 			a.followed[job.id] = true
-			a.audit.Witness(a.client, a.attach(a.client, job.id, 0), job.spec)
-			a.Run.Reached("a job was followed from elsewhere")
+			a.stage.audit.Witness(a.client, a.stage.attach(a.client, job.id, 0), job.spec)
+			a.stage.Run.Reached("a job was followed from elsewhere")
 		}
 	case readKept:
-		if file := check.Draw(a.Run, label+" reads", "", "", "", "", "k1", "k1", "k3", "k3", "k4"); file != "" {
+		if file := check.Draw(a.stage.Run, label+" reads", "", "", "", "", "k1", "k1", "k3", "k3", "k4"); file != "" {
 			_, err = model.KeptFile(ctx, a.client, file)
 			break
 		}
-		_, err = model.ListResults(ctx, a.client, check.Draw(a.Run, label+" of", "", "daily"),
-			check.Draw(a.Run, label+" lists", uint32(0), 1, 2))
+		_, err = model.ListResults(ctx, a.client, check.Draw(a.stage.Run, label+" of", "", "daily"),
+			check.Draw(a.stage.Run, label+" lists", uint32(0), 1, 2))
 	}
 	a.reachRefusal(err)
 }
 
 // change sets the rate of a job, or pauses or resumes it.
 func (a *generatedClient) change(what action, job knownJob, label string) error {
-	change := protocol.Change{Job: job.id, Workflow: check.Draw(a.Run, label+" changes", "a", "a", "", "b")}
+	change := protocol.Change{Job: job.id, Workflow: check.Draw(a.stage.Run, label+" changes", "a", "a", "", "b")}
 	if what == setRate {
-		change.Rate = load.PerSecond(check.Draw(a.Run, label+" to", uint64(12), 30, 60, 120))
+		change.Rate = load.PerSecond(check.Draw(a.stage.Run, label+" to", uint64(12), 30, 60, 120))
 	} else {
-		change.Action = check.Draw(a.Run, label+" does", load.Pause, load.Resume)
+		change.Action = check.Draw(a.stage.Run, label+" does", load.Pause, load.Resume)
 	}
 	if what == changeNow {
-		change = check.Draw(a.Run, label+" is valid as", protocol.Change{Action: load.Pause},
+		change = check.Draw(a.stage.Run, label+" is valid as", protocol.Change{Action: load.Pause},
 			protocol.Change{Rate: load.PerSecond(12)})
 		change.Job, change.Workflow = job.id, "a"
 	}
-	_, err := a.audit.Model.Change(a.env.Context(), a.client, change)
+	_, err := a.stage.audit.Model.Change(a.env.Context(), a.client, change)
 	if err == nil {
-		a.Run.Reached("a change was confirmed")
+		a.stage.Run.Reached("a change was confirmed")
 	}
 	return err //nolint:wrapcheck // the caller only looks at the kind of the error
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/worker"
 	"github.com/windtunnel/windtunnel/scenarios/internal/generate"
+	"github.com/windtunnel/windtunnel/scenarios/internal/harness"
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -56,7 +57,7 @@ func (s *Stage) monitor() {
 		s.Host.Workload(node.Name(), "monitor", func(env core.Env) {
 			for range 3 {
 				s.sleep(env, 1100*time.Millisecond)
-				s.audit.Model.Monitor(node.Name(), s.cluster.Roles()[node.Name()])
+				s.audit.Model.Monitor(node.Name(), harness.Shown(s.cluster.Roles()[node.Name()]))
 			}
 		})
 	}

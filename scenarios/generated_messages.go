@@ -81,14 +81,14 @@ type settlingRun struct {
 }
 
 func newSettlingRun(s *Stage) *settlingRun {
-	return &settlingRun{aimer: &aimer{Stage: s}, running: map[stats.Stream]sim.Observation{}}
+	return &settlingRun{aimer: &aimer{stage: s}, running: map[stats.Stream]sim.Observation{}}
 }
 
 // startScript is called once the cluster boots.
 func (r *settlingRun) startScript() {
-	r.watch(r.observe)
-	r.Client(0, r.play)
-	for _, node := range r.World.Nodes() {
+	r.stage.watch(r.observe)
+	r.stage.Client(0, r.play)
+	for _, node := range r.stage.World.Nodes() {
 		node.SetStalls(sim.StallWeights{9400, 400, 200}) // no stall is long enough to excuse a late recovery
 	}
 }
@@ -105,8 +105,8 @@ func (r *settlingRun) observe(o sim.Observation) {
 	case fact.LoadAccepted:
 		r.running[f.Stream] = o
 	case fact.Leads:
-		if f.Term == 0 && r.Shape.Standbys == 0 {
-			r.Run.Unreachable(keySettled, "%s stands by, and no other manager is alive", o.Node)
+		if f.Term == 0 && r.stage.Shape.Standbys == 0 {
+			r.stage.Run.Unreachable(keySettled, "%s stands by, and no other manager is alive", o.Node)
 		}
 	case fact.LoadEnded:
 		delete(r.running, f.Stream)
@@ -115,13 +115,13 @@ func (r *settlingRun) observe(o sim.Observation) {
 
 // play is the client's script: it draws the faults, submits a job, and checks the recovery.
 func (r *settlingRun) play(env core.Env, c *client.Client) {
-	r.client, r.maxFaults = c, check.Draw(r.Run, "aimed faults", 3, 2, 4, 5)
-	kinds := check.Swarm(r.Run, "faults", gateRestart, managerRestart, managerRestart, stopManager, workerRestart,
+	r.client, r.maxFaults = c, check.Draw(r.stage.Run, "aimed faults", 3, 2, 4, 5)
+	kinds := check.Swarm(r.stage.Run, "faults", gateRestart, managerRestart, managerRestart, stopManager, workerRestart,
 		stopWorker, isolateWorker, gateAway, ledgerFails, rejectAll, userCancels, userCancels, userChanges, userSubmits,
 		crashSender, crashSender, crashReceiver, crashReceiver, isolateManager, loseMethod, loseMethod, userReturns)
 	r.longDelays = []time.Duration{2 * time.Second, quickGateTimeout + time.Second}
 	r.draw = func(label string) aimedFault { return r.drawFault(label, append(slices.Clip(kinds), "")) }
-	if check.Draw(r.Run, "messages outlive their senders", false, false, false, false, true) {
+	if check.Draw(r.stage.Run, "messages outlive their senders", false, false, false, false, true) {
 		r.outlivesSender, r.draw = true, func(label string) aimedFault {
 			r.drawFault(label, []faultName{"", "", "", userChanges, userChanges, userCancels})
 			return aimedFault{kind: crashSender}
@@ -139,32 +139,34 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 // drawFault draws the next fault from kinds, and its duration. If it draws an action of the user instead, it starts
 // that action and returns an empty fault.
 func (r *settlingRun) drawFault(label string, kinds []faultName) aimedFault {
-	if g := r.World.Node(topo.Gate); !g.Up() && check.Draw(r.Run, label+" brings the gate back", false, true) {
+	g := r.stage.World.Node(topo.Gate)
+	if !g.Up() && check.Draw(r.stage.Run, label+" brings the gate back", false, true) {
 		g.Restart()
 		return aimedFault{}
 	}
-	f := aimedFault{kind: check.Draw(r.Run, label, kinds...)}
+	f := aimedFault{kind: check.Draw(r.stage.Run, label, kinds...)}
 	switch f.kind {
 	case userCancels, userChanges, userSubmits, userReturns:
 		r.act(f.kind)
 		f.kind = ""
 	case gateAway, isolateWorker, isolateManager:
-		f.lasts = quickGateTimeout + check.Draw(r.Run, label+" outlasts the timeout by", 3*time.Second, time.Second/3)
+		f.lasts = quickGateTimeout +
+			check.Draw(r.stage.Run, label+" outlasts the timeout by", 3*time.Second, time.Second/3)
 	case ledgerFails, rejectAll:
-		f.lasts = check.Draw(r.Run, label+" lasts", 2*time.Second, 5*time.Second)
+		f.lasts = check.Draw(r.stage.Run, label+" lasts", 2*time.Second, 5*time.Second)
 	case loseMethod:
-		f.lasts = check.Draw(r.Run, label+" lasts", 2*time.Second, quickGateTimeout)
+		f.lasts = check.Draw(r.stage.Run, label+" lasts", 2*time.Second, quickGateTimeout)
 	case workerRestart:
-		f.lasts = check.Draw(r.Run, label+" lasts", 0, 0, 3*time.Second, quickGateTimeout)
+		f.lasts = check.Draw(r.stage.Run, label+" lasts", 0, 0, 3*time.Second, quickGateTimeout)
 	case "":
 	default:
-		f.lasts = check.Draw(r.Run, label+" lasts", 0, 0, 3*time.Second)
+		f.lasts = check.Draw(r.stage.Run, label+" lasts", 0, 0, 3*time.Second)
 	}
 	return f
 }
 
 func (r *settlingRun) spec(name string, duration time.Duration, cores uint32) protocol.JobSpec {
-	spec := r.job(name, 4, duration)
+	spec := r.stage.job(name, 4, duration)
 	spec.Workflows[0].Cores, spec.Deadline, spec.ResultWait = cores, duration+2*time.Minute, 2*time.Minute
 	if r.hasData {
 		spec.Workflows[0] = generate.WithSomeData(spec.Workflows[0])
@@ -174,11 +176,11 @@ func (r *settlingRun) spec(name string, duration time.Duration, cores uint32) pr
 
 // drawJob draws the first job, which takes half of the cores.
 func (r *settlingRun) drawJob() protocol.JobSpec {
-	duration := check.Draw(r.Run, "the job lasts", longJob, shortJob)
+	duration := check.Draw(r.stage.Run, "the job lasts", longJob, shortJob)
 	spec := r.spec("j", duration, 1)
-	if second := spec.Workflows[0]; r.Shape.Cores > 1 {
+	if second := spec.Workflows[0]; r.stage.Shape.Cores > 1 {
 		second.Name = "second"
-		if r.Shape.Script.Latency > 0 {
+		if r.stage.Shape.Script.Latency > 0 {
 			second.Plan = load.WithUsers(load.Stage{For: duration, From: 2, To: 2})
 		}
 		spec.Workflows = append(spec.Workflows, second)
@@ -187,7 +189,7 @@ func (r *settlingRun) drawJob() protocol.JobSpec {
 }
 
 func (r *settlingRun) start(env core.Env, spec protocol.JobSpec) {
-	session := r.mustSubmit(env, r.client, spec)
+	session := r.stage.mustSubmit(env, r.client, spec)
 	r.jobs = append(r.jobs, &settlingJob{session, spec.Workflows[0].Plan.Duration == longJob})
 }
 
@@ -195,20 +197,20 @@ func (r *settlingRun) start(env core.Env, spec protocol.JobSpec) {
 // second job.
 func (r *settlingRun) act(kind faultName) {
 	r.acting++
-	r.Host.Workload(topo.Client(0), string(kind), func(env core.Env) {
+	r.stage.Host.Workload(topo.Client(0), string(kind), func(env core.Env) {
 		for len(r.jobs) == 0 {
-			r.sleep(env, 20*time.Millisecond)
+			r.stage.sleep(env, 20*time.Millisecond)
 		}
 		switch first := r.jobs[0]; {
 		case kind == userCancels:
 			first.continues = false
-			_, _ = r.audit.Cancel(env, r.client, first.Job(), "enough")
+			_, _ = r.stage.audit.Cancel(env, r.client, first.Job(), "enough")
 		case kind == userChanges:
 			change := protocol.Change{Job: first.Job(), Workflow: "wf", Rate: load.PerSecond(uint64(5 + r.nextFault))}
-			_, _ = r.audit.Model.Change(env.Context(), r.client, change)
+			_, _ = r.stage.audit.Model.Change(env.Context(), r.client, change)
 		case kind == userReturns:
 			first.Close()
-			first.Session = r.attach(r.client, first.Job(), 0)
+			first.Session = r.stage.attach(r.client, first.Job(), 0)
 		case len(r.jobs) == 1 && r.acting == 1:
 			r.start(env, r.spec("beside", shortJob, 1))
 		}
@@ -222,25 +224,25 @@ func (r *settlingRun) act(kind faultName) {
 func (r *settlingRun) requirePromptRecovery(env core.Env) {
 	const poll = 250 * time.Millisecond
 	for calm := time.Duration(0); calm < promptly; {
-		r.sleep(env, poll)
+		r.stage.sleep(env, poll)
 		calm += poll
 		if r.unsettled > 0 {
 			calm = 0
 		}
 	}
 	if r.acting > 0 {
-		r.Run.Unreachable(keySettled, "a call of the client has no response")
+		r.stage.Run.Unreachable(keySettled, "a call of the client has no response")
 	}
 	for _, j := range r.jobs {
 		attempts, ended := r.attemptsOf(j.Job()), j.Books().Final != nil
 		switch {
-		case j.continues && (ended || attempts != r.Shape.Datacenters*int(r.Shape.Cores)):
-			r.Run.Unreachable(keySettled, "job %s has %d attempts in %d datacenters, and is %v", j.Job(), attempts,
-				r.Shape.Datacenters, j.Books().Status.State)
+		case j.continues && (ended || attempts != r.stage.Shape.Datacenters*int(r.stage.Shape.Cores)):
+			r.stage.Run.Unreachable(keySettled, "job %s has %d attempts in %d datacenters, and is %v",
+				j.Job(), attempts, r.stage.Shape.Datacenters, j.Books().Status.State)
 		case !j.continues && attempts > 0:
-			r.Run.Unreachable(keySettled, "job %s still sends load", j.Job())
+			r.stage.Run.Unreachable(keySettled, "job %s still sends load", j.Job())
 		case !j.continues && !ended:
-			r.Run.Unreachable(keySettled, "job %s has no result", j.Job())
+			r.stage.Run.Unreachable(keySettled, "job %s has no result", j.Job())
 		}
 	}
 }
@@ -248,7 +250,8 @@ func (r *settlingRun) requirePromptRecovery(env core.Env) {
 // attemptsOf returns how many attempts of a job are running on workers that are alive.
 func (r *settlingRun) attemptsOf(job string) (n int) {
 	for stream, began := range r.running { //simvet:allow a count does not depend on the order
-		if node := r.World.Node(began.Node); stream.Job == job && node.Up() && node.Incarnation() == began.Incarnation {
+		node := r.stage.World.Node(began.Node)
+		if stream.Job == job && node.Up() && node.Incarnation() == began.Incarnation {
 			n++
 		}
 	}

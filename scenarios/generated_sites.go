@@ -81,7 +81,7 @@ func generatedSitesRecovery() *Scenario {
 			case check.Draw(s.Run, "the load is about to end", false, false, true):
 				s.generated.durations, s.Shape.Script.Latency = []time.Duration{time.Second}, 0
 				b.begin(1450*ms, 0, check.Draw(s.Run, "the change at the end", "", stopWorker, gateRestart, rejectAll))
-				b.World.After(s.generated.submitDelay+1650*ms, "the last entries", func() { b.cause(kind, "") })
+				b.stage.World.After(s.generated.submitDelay+1650*ms, "the last entries", func() { b.cause(kind, "") })
 			case kind == "":
 				b.begin(500*ms, 0, kind)
 			case kind == stopWorker:
@@ -129,7 +129,7 @@ func (s *Stage) newBurst(gates string, silence time.Duration) *burst {
 	g.slowBegin = check.Draw(s.Run, "subscriptions are added after", 0, 0, 0, 50*time.Millisecond)
 	s.setRetention(asNewRetention)
 	s.expectAsNew()
-	return &burst{aimer: &aimer{Stage: s}, silence: silence, changes: check.Swarm(s.Run, "changes",
+	return &burst{aimer: &aimer{stage: s}, silence: silence, changes: check.Swarm(s.Run, "changes",
 		change{managerRestart, momentOf[fact.Leads]("the manager is replaced")},
 		change{gateRestart, momentOf[fact.Restored]("the gate is replaced")},
 		change{userCancels, momentOf[fact.EndReached]("the job is cancelled")},
@@ -144,17 +144,17 @@ func (c change) String() string { return c.shown.name }
 
 // begin causes the change first at the time at, unless first is empty. The faults at sites begin at at+after.
 func (b *burst) begin(at, after time.Duration, first faultName) {
-	at += b.generated.submitDelay
+	at += b.stage.generated.submitDelay
 	b.until = at + after + siteWindow
-	b.generated.activeActions++
-	b.World.After(b.until, "calm", func() { b.generated.activeActions-- })
-	if b.Shape.Disk != nil && check.Draw(b.Run, "the disk is slow", false, false, false, true) {
-		b.World.After(at+after, "slow disk", b.slowDisk)
+	b.stage.generated.activeActions++
+	b.stage.World.After(b.until, "calm", func() { b.stage.generated.activeActions-- })
+	if b.stage.Shape.Disk != nil && check.Draw(b.stage.Run, "the disk is slow", false, false, false, true) {
+		b.stage.World.After(at+after, "slow disk", b.slowDisk)
 	}
-	b.World.After(at, "the first change", func() { b.cause(first, "") })
+	b.stage.World.After(at, "the first change", func() { b.cause(first, "") })
 	faults := sim.SiteFaults{
 		StartAfter: at + after, Until: b.until, MaxDelay: siteDelay,
-		OneIn: check.Draw(b.Run, "sites for each fault", 24, 12, 36),
+		OneIn: check.Draw(b.stage.Run, "sites for each fault", 24, 12, 36),
 		// The scripted engines get no faults, because they stand for the target. The ledger and the election get none
 		// either: if a lease expired, invariants would attribute the facts of a gate's delayed task to its next term.
 		Except: []string{"/scenarios", "/core/load", "memory.(*Server)", "memory.(*remote)", "(*election)"},
@@ -162,11 +162,11 @@ func (b *burst) begin(at, after time.Duration, first faultName) {
 		NeverFull: []string{"(*Manager).flush", "(*Worker).report", "(*term).restoreJob"},
 		Injected: func(string) {
 			// aimer.beginFault records that a fault begins, and returns the function that records its end.
-			b.World.After(siteDelay, "site", b.aimer.beginFault(""))
+			b.stage.World.After(siteDelay, "site", b.aimer.beginFault(""))
 		},
 	}
 	var waiting []func(core.Event) bool
-	b.watch(func(o sim.Observation) {
+	b.stage.watch(func(o sim.Observation) {
 		waiting = slices.DeleteFunc(waiting, func(ends func(core.Event) bool) bool { return ends(o.Event) })
 	})
 	for _, c := range b.changes {
@@ -182,17 +182,19 @@ func (b *burst) begin(at, after time.Duration, first faultName) {
 		}
 		faults.Changes = append(faults.Changes, sim.Change{Name: c.shown.name, Begin: begin})
 	}
-	if err := b.World.InjectAtSites(faults); err != nil {
-		b.Run.Fatalf("%v", err)
+	if err := b.stage.World.InjectAtSites(faults); err != nil {
+		b.stage.Run.Fatalf("%v", err)
 	}
 }
 
 // slowDisk has each write of the gate take up to siteDelay, during the burst.
 func (b *burst) slowDisk() {
-	b.World.TraceFault("the gate's disk is slow for " + siteWindow.String())
-	b.audit.Disk.Faults.Latency = siteDelay
-	b.World.After(siteWindow, "fast disk", func() { b.audit.Disk.Faults.Latency = b.Shape.Disk.Latency })
-	b.World.After(siteWindow+siteDelay, "written", b.aimer.beginFault(""))
+	b.stage.World.TraceFault("the gate's disk is slow for " + siteWindow.String())
+	b.stage.audit.Disk.Faults.Latency = siteDelay
+	b.stage.World.After(siteWindow, "fast disk", func() {
+		b.stage.audit.Disk.Faults.Latency = b.stage.Shape.Disk.Latency
+	})
+	b.stage.World.After(siteWindow+siteDelay, "written", b.aimer.beginFault(""))
 }
 
 // cause injects a change of the cluster, a fault of the given kind. The node decides which worker the fault affects;
@@ -202,14 +204,14 @@ func (b *burst) cause(kind faultName, node string) {
 		return
 	}
 	isOfClient := kind == userCancels || kind == userChanges || kind == userSubmits
-	if isOfClient && len(b.generated.knownJobs) == 0 && b.World.Now() < b.until {
-		b.World.After(20*time.Millisecond, "no job yet", func() { b.cause(kind, node) })
+	if isOfClient && len(b.stage.generated.knownJobs) == 0 && b.stage.World.Now() < b.until {
+		b.stage.World.After(20*time.Millisecond, "no job yet", func() { b.cause(kind, node) })
 		return
 	}
 	f := aimedFault{kind: kind}
 	switch kind {
 	case isolateWorker:
-		f.lasts = b.silence + check.Draw(b.Run, b.label()+" outlasts the silence by",
+		f.lasts = b.silence + check.Draw(b.stage.Run, b.label()+" outlasts the silence by",
 			800*time.Millisecond, 200*time.Millisecond)
 	case rejectAll:
 		f.lasts = time.Second

@@ -98,7 +98,7 @@ const incidentRetention = 90 * time.Second
 func newIncidentRun(s *Stage, script *incidents.Script) *incidentRun {
 	const ms = time.Millisecond
 	r := &incidentRun{
-		aimer: aimer{Stage: s}, script: script, leaders: map[string]string{},
+		aimer: aimer{stage: s}, script: script, leaders: map[string]string{},
 	}
 	s.Shape.Gate = func(c *gate.Config) { c.Lease, c.StopWithin = cmp.Or(script.Lease, c.Lease), 2*incidents.HandOver }
 	if script.Lease > 0 {
@@ -135,7 +135,7 @@ func (r *incidentRun) declareFaults() {
 		switch {
 		case f.OfClient(), f.OfWorker() && !f.Graceful && !isSilence(f.Kind):
 		case (f.Kind == incident.GateReplaced || f.Kind == incident.ManagerRestarted) && !f.Graceful &&
-			r.Shape.Gates == 0 && (r.script.Durable || f.Kind == incident.ManagerRestarted):
+			r.stage.Shape.Gates == 0 && (r.script.Durable || f.Kind == incident.ManagerRestarted):
 			outages += f.Until - f.From + incidentReconnect
 		default:
 			onlyCrashes = false
@@ -144,9 +144,9 @@ func (r *incidentRun) declareFaults() {
 	switch {
 	case !onlyCrashes:
 	case outages == 0:
-		r.audit.Model.DeclareAllFaults()
+		r.stage.audit.Model.DeclareAllFaults()
 	case outages < min(r.script.Dead+r.script.Grace, r.script.GateTimeout): // no worker has a reason to stop
-		r.audit.Model.ExpectRecovery()
+		r.stage.audit.Model.ExpectRecovery()
 	}
 }
 
@@ -181,37 +181,37 @@ func (r *incidentRun) trackFacts(o sim.Observation) {
 
 // play submits the job, has its faults injected, and records its outcome.
 func (r *incidentRun) play(env core.Env, c *client.Client) {
-	r.sleep(env, 3*time.Second) // until every node has found its leading gate or manager
+	r.stage.sleep(env, 3*time.Second) // until every node has found its leading gate or manager
 	spec := r.script.Job
 	spec.Workflows = slices.Clone(spec.Workflows)
-	if check.Draw(r.Run, "coarse windows", false, true) { // coarse windows save CPU time
+	if check.Draw(r.stage.Run, "coarse windows", false, true) { // coarse windows save CPU time
 		spec.Windows.Size = max(spec.Windows.Size, time.Second)
 	}
 	r.client = c
 	r.submitBlocker(env, &spec)
-	session := r.mustSubmit(env, c, spec)
+	session := r.stage.mustSubmit(env, c, spec)
 	r.job, r.pending = session.Job(), len(r.script.Faults)
 	for i, f := range r.script.Faults {
 		r.schedule(f, fmt.Sprintf("fault %d (%s)", i+1, f.Kind))
 	}
 	if r.script.Observed > 0 { // the real job was still unfinished at this time
-		r.Host.Workload(topo.Client(0), "observe", func(env core.Env) {
-			r.sleep(env, r.script.Observed)
+		r.stage.Host.Workload(topo.Client(0), "observe", func(env core.Env) {
+			r.stage.sleep(env, r.script.Observed)
 			r.judgeStatus(env)
 		})
 	}
 	const patience = 5 * time.Minute // the invariants have tighter bounds
 	gateLost := r.script.Has(incident.GateLost)
 	for r.pending+r.openFaults > 0 ||
-		r.endedAt == 0 && !gateLost && r.World.Now() < r.audit.Disturbed+spec.Deadline+patience {
-		r.sleep(env, time.Second)
+		r.endedAt == 0 && !gateLost && r.stage.World.Now() < r.stage.audit.Disturbed+spec.Deadline+patience {
+		r.stage.sleep(env, time.Second)
 		r.checkEndsSoon()
 	}
 	if gateLost {
 		r.judgeWithoutGate(env, session)
 		return
 	}
-	switch result, ok := r.await(env, session, maxJobWait); {
+	switch result, ok := r.stage.await(env, session, maxJobWait); {
 	case r.script.Observed > 0:
 	case ok:
 		r.judge(result.State, result.Elapsed, result.Incident)
@@ -222,10 +222,10 @@ func (r *incidentRun) play(env core.Env, c *client.Client) {
 
 // judge records how the simulated job compares with the real job.
 func (r *incidentRun) judge(state protocol.JobState, elapsed time.Duration, record *incident.Record) {
-	r.Run.Reached(r.script.Judge(state, elapsed, record))
+	r.stage.Run.Reached(r.script.Judge(state, elapsed, record))
 	if record != nil {
 		for _, e := range record.Events {
-			r.Run.Reached("the gate recorded: " + string(e.Kind))
+			r.stage.Run.Reached("the gate recorded: " + string(e.Kind))
 		}
 	}
 }
@@ -238,7 +238,7 @@ func (r *incidentRun) judgeStatus(env core.Env) {
 			r.judge(status.State, status.Elapsed, status.Incident)
 			return
 		}
-		r.sleep(env, time.Second)
+		r.stage.sleep(env, time.Second)
 	}
 	r.judge(protocol.JobUnknown, 0, nil)
 }
@@ -249,7 +249,7 @@ func (r *incidentRun) judgeWithoutGate(env core.Env, session *client.Session) {
 	defer cancel()
 	result, err := session.Wait(ctx)
 	if err != nil && !errors.Is(err, client.ErrGateGone) && !errors.Is(err, client.ErrNotFinished) {
-		r.Run.Errorf("the gate of job %s is lost, and its client's session ended with: %v", r.job, err)
+		r.stage.Run.Errorf("the gate of job %s is lost, and its client's session ended with: %v", r.job, err)
 	}
 	r.judge(result.State, result.Elapsed, result.Incident)
 }
@@ -261,7 +261,7 @@ func (r *incidentRun) checkEndsSoon() {
 	if r.endedAt != 0 || len(r.attempts) == 0 || slices.ContainsFunc(r.script.Faults, isGone) {
 		return
 	}
-	due := r.audit.Disturbed + r.script.Lease
+	due := r.stage.audit.Disturbed + r.script.Lease
 	for _, a := range r.attempts {
 		if a.finalAt == 0 || slices.Contains(r.victims, a.Worker) {
 			return
@@ -274,8 +274,8 @@ func (r *incidentRun) checkEndsSoon() {
 		}
 	}
 	const within = 15 * time.Second // a call times out and is retried, twice
-	if r.World.Now() > due+within {
-		r.Run.Unreachable("a job ends after its load",
+	if r.stage.World.Now() > due+within {
+		r.stage.Run.Unreachable("a job ends after its load",
 			"job %s has not ended %v after its last entry and the last fault", r.job, within)
 	}
 }

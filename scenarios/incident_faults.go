@@ -33,7 +33,7 @@ type armedFault struct {
 func (r *incidentRun) release(a *armedFault) {
 	if !a.released {
 		a.released = true
-		r.World.After(a.delay, "incident", a.inject)
+		r.stage.World.After(a.delay, "incident", a.inject)
 	}
 }
 
@@ -42,28 +42,28 @@ func (r *incidentRun) release(a *armedFault) {
 func (r *incidentRun) schedule(f incidents.Fault, label string) {
 	const ms, near = time.Millisecond, 1500 * time.Millisecond
 	if f.KeepsJobQueued() { // the job is queued from the start, so only the end of its wait is scheduled
-		r.World.After(f.Until, "dequeue", func() {
+		r.stage.World.After(f.Until, "dequeue", func() {
 			r.pending--
 			r.dequeue() // lets the job leave the gate's queue
 		})
 		return
 	}
-	lasts := max(f.Until-f.From+check.Draw(r.Run, label+" lasts longer by", 0, 0, -300*ms, -near, 500*ms), 0)
+	lasts := max(f.Until-f.From+check.Draw(r.stage.Run, label+" lasts longer by", 0, 0, -300*ms, -near, 500*ms), 0)
 	inject := func() {
 		r.pending--
 		r.injectFault(f, label, lasts)
 	}
-	if !check.Draw(r.Run, label+" is aimed", false, false, true) {
-		shift := check.Draw(r.Run, label+" is shifted by", 0, 2*ms, 30*ms, 110*ms, 240*ms, 900*ms, -70*ms, -near)
-		r.World.After(max(f.From+shift, 0), "incident", inject)
+	if !check.Draw(r.stage.Run, label+" is aimed", false, false, true) {
+		shift := check.Draw(r.stage.Run, label+" is shifted by", 0, 2*ms, 30*ms, 110*ms, 240*ms, 900*ms, -70*ms, -near)
+		r.stage.World.After(max(f.From+shift, 0), "incident", inject)
 		return
 	}
 	a := &armedFault{
-		moment: check.Draw(r.Run, label+" comes when", laterMoments()...), inject: inject,
-		delay: check.Draw(r.Run, label+" is delayed by", 0, ms/2, 3*ms/2, 4*ms, 25*ms),
+		moment: check.Draw(r.stage.Run, label+" comes when", laterMoments()...), inject: inject,
+		delay: check.Draw(r.stage.Run, label+" is delayed by", 0, ms/2, 3*ms/2, 4*ms, 25*ms),
 	}
-	r.World.After(max(f.From-near, 0), "aim", func() { r.armed = append(r.armed, a) })
-	r.World.After(f.From+near, "aim", func() { r.release(a) })
+	r.stage.World.After(max(f.From-near, 0), "aim", func() { r.armed = append(r.armed, a) })
+	r.stage.World.After(f.From+near, "aim", func() { r.release(a) })
 }
 
 // injectFault injects a fault for a duration. r.beginFault tells the invariants that a fault begins, and returns the
@@ -72,37 +72,37 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 	if f.Permanent {
 		lasts = neverHealed
 	}
-	datacenter, gate := topo.Datacenter(f.Datacenter), cmp.Or(r.audit.Leader().Node, topo.Gate)
+	datacenter, gate := topo.Datacenter(f.Datacenter), cmp.Or(r.stage.audit.Leader().Node, topo.Gate)
 	manager := cmp.Or(r.leaders[datacenter], topo.Manager(f.Datacenter))
 	switch {
 	case f.OfClient():
-		r.Host.Workload(topo.Client(0), label, func(env core.Env) { r.request(env, f.Kind, label) })
+		r.stage.Host.Workload(topo.Client(0), label, func(env core.Env) { r.request(env, f.Kind, label) })
 	case f.OfWorker():
 		r.failWorkers(f, label, lasts)
 	case f.Permanent && (f.Kind == incident.GateReplaced || f.Kind == incident.GateLost):
-		r.loseForGood(f, r.audit.Shape.GateNames(), r.script.GateTimeout+incidentReconnect)
+		r.loseForGood(f, r.stage.audit.Shape.GateNames(), r.script.GateTimeout+incidentReconnect)
 	case f.Permanent:
-		r.loseForGood(f, r.audit.Shape.ManagersOf(datacenter), r.script.Dead+r.script.Grace)
+		r.loseForGood(f, r.stage.audit.Shape.ManagersOf(datacenter), r.script.Dead+r.script.Grace)
 	case f.IsLevel():
 		r.raiseLevel(f.Kind, lasts)
 	case f.Kind == incident.LedgerFailed:
 		healed := r.beginFault("")
-		r.Host.Workload(topo.Client(0), label, func(env core.Env) {
-			r.failLedger(env, lasts)
+		r.stage.Host.Workload(topo.Client(0), label, func(env core.Env) {
+			r.stage.failLedger(env, lasts)
 			healed()
 		})
 	case f.Kind == incident.GateStalled:
 		r.pause(gate, lasts, r.beginFault(""))
-	case f.Kind == incident.GateReplaced && r.Shape.Gates > 0:
-		r.takeDownStandbys(f, gate, r.audit.Shape.GateNames(), lasts)
+	case f.Kind == incident.GateReplaced && r.stage.Shape.Gates > 0:
+		r.takeDownStandbys(f, gate, r.stage.audit.Shape.GateNames(), lasts)
 		r.silence(f, label, gate, []string{topo.Ledger}, lasts)
 	case f.Kind == incident.GateReplaced, f.Kind == incident.GateLost:
 		r.takeDown(gate, f.Graceful, lasts, r.beginFault(""))
 	case f.Kind == incident.ManagerRestarted:
 		r.takeDown(manager, f.Graceful, lasts, r.beginFault(""))
 	default:
-		r.takeDownStandbys(f, manager, r.audit.Shape.ManagersOf(datacenter), lasts)
-		r.silence(f, label, manager, r.audit.Shape.GateNames(), lasts)
+		r.takeDownStandbys(f, manager, r.stage.audit.Shape.ManagersOf(datacenter), lasts)
+		r.silence(f, label, manager, r.stage.audit.Shape.GateNames(), lasts)
 	}
 }
 
@@ -111,15 +111,15 @@ func (r *incidentRun) injectFault(f incidents.Fault, label string, lasts time.Du
 func (r *incidentRun) loseForGood(f incidents.Fault, nodes []string, stopsAfter time.Duration) {
 	for _, node := range nodes {
 		healed := r.beginFault("")
-		r.takeDown(node, f.Graceful, neverHealed, func() { r.World.After(stopsAfter, "load stopped", healed) })
+		r.takeDown(node, f.Graceful, neverHealed, func() { r.stage.World.After(stopsAfter, "load stopped", healed) })
 	}
 }
 
 // takeDown crashes a node, or shuts it down if leaves is set, and restarts it after the time down. Unlike with
 // Stage.restart, a node that has shut down for good also closes its connections, as a process does.
 func (r *incidentRun) takeDown(name string, leaves bool, down time.Duration, healed func()) {
-	r.restart(name, leaves, down, func() {
-		if node := r.World.Node(name); down == neverHealed && !node.HasTasks() {
+	r.stage.restart(name, leaves, down, func() {
+		if node := r.stage.World.Node(name); down == neverHealed && !node.HasTasks() {
 			node.Crash()
 		}
 		healed()
@@ -134,16 +134,16 @@ func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []str
 	switch {
 	case f.Graceful:
 	case f.Kind == incident.ManagerSilent:
-		how = check.Draw(r.Run, label+" is", partition, pause)
+		how = check.Draw(r.stage.Run, label+" is", partition, pause)
 	default:
-		how = check.Draw(r.Run, label+" is", crash, crash, partition, pause)
-		lasts += check.Draw(r.Run, label+" ends after another", 10*time.Second, 2*time.Second)
+		how = check.Draw(r.stage.Run, label+" is", crash, crash, partition, pause)
+		lasts += check.Draw(r.stage.Run, label+" ends after another", 10*time.Second, 2*time.Second)
 	}
 	switch how {
 	case crash:
 		r.takeDown(node, f.Graceful, lasts, healed)
 	case partition:
-		r.stallLinks(node, peers, lasts, healed)
+		r.stage.stallLinks(node, peers, lasts, healed)
 	case pause:
 		r.pause(node, lasts, healed)
 	}
@@ -151,9 +151,9 @@ func (r *incidentRun) silence(f incidents.Fault, label, node string, peers []str
 
 // pause pauses a node for a time.
 func (r *incidentRun) pause(node string, lasts time.Duration, healed func()) {
-	r.World.Node(node).Pause()
-	r.World.After(lasts, "resume", func() {
-		r.World.Node(node).Resume()
+	r.stage.World.Node(node).Pause()
+	r.stage.World.After(lasts, "resume", func() {
+		r.stage.World.Node(node).Resume()
 		healed()
 	})
 }
@@ -173,7 +173,7 @@ func (r *incidentRun) raiseLevel(level incident.Kind, lasts time.Duration) {
 	fill := map[incident.Kind]float64{incident.Throttle: 0.75, incident.Batch: 0.9, incident.Reject: 1}[level]
 	healed := r.beginFault("")
 	r.extraFills = append(r.extraFills, fill)
-	r.World.After(max(lasts, r.script.Heartbeat), "relief", func() {
+	r.stage.World.After(max(lasts, r.script.Heartbeat), "relief", func() {
 		i := slices.Index(r.extraFills, fill)
 		r.extraFills = slices.Delete(r.extraFills, i, i+1)
 		healed()
@@ -185,7 +185,7 @@ func (r *incidentRun) request(env core.Env, kind incident.Kind, label string) {
 	change := protocol.Change{Job: r.job}
 	switch kind {
 	case incident.Cancelled:
-		_, _ = r.audit.Cancel(env, r.client, r.job, label)
+		_, _ = r.stage.audit.Cancel(env, r.client, r.job, label)
 		return
 	case incident.Paused:
 		change.Action = load.Pause
@@ -196,8 +196,8 @@ func (r *incidentRun) request(env core.Env, kind incident.Kind, label string) {
 		for _, w := range r.script.Job.Workflows {
 			names = append(names, w.Name)
 		}
-		change.Workflow = check.Draw(r.Run, label+" of", names...)
-		change.Rate = load.PerSecond(check.Draw(r.Run, label+" to", uint64(30), 12))
+		change.Workflow = check.Draw(r.stage.Run, label+" of", names...)
+		change.Rate = load.PerSecond(check.Draw(r.stage.Run, label+" to", uint64(30), 12))
 	}
-	_, _ = r.audit.Model.Change(env.Context(), r.client, change)
+	_, _ = r.stage.audit.Model.Change(env.Context(), r.client, change)
 }

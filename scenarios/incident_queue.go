@@ -15,14 +15,14 @@ func (r *incidentRun) withholdCores() {
 	if !r.script.Has(incident.QueuedForCores) {
 		return
 	}
-	r.World.After(0, "no cores", func() {
+	r.stage.World.After(0, "no cores", func() {
 		healed := r.beginFault("") // tells the invariants that a fault begins
 		for _, worker := range r.workersOf(0) {
-			r.World.Node(worker).Crash()
+			r.stage.World.Node(worker).Crash()
 		}
 		r.dequeue = func() {
 			for _, worker := range r.workersOf(0) {
-				r.World.Node(worker).Restart()
+				r.stage.World.Node(worker).Restart()
 			}
 			healed()
 		}
@@ -35,14 +35,15 @@ func (r *incidentRun) submitBlocker(env core.Env, blocked *protocol.JobSpec) {
 	if !r.script.Has(incident.Queued) {
 		return
 	}
-	spec := r.Stage.job("blocker", uint64(r.Shape.Datacenters), blocked.QueueWait+10*time.Second)
+	spec := r.stage.job("blocker", uint64(r.stage.Shape.Datacenters), blocked.QueueWait+10*time.Second)
 	spec.Workflows[0].Cores, spec.Windows = 1, blocked.Windows
 	spec.ShareTarget, blocked.ShareTarget = false, false
-	r.blocker = r.mustSubmit(env, r.client, spec).Job()
+	r.blocker = r.stage.mustSubmit(env, r.client, spec).Job()
 	r.attempts = nil // the blocker may have begun before its id was known
 	r.dequeue = func() {
-		r.Host.Workload(topo.Client(0), "dequeue", func(env core.Env) {
-			_, _ = r.audit.Cancel(env, r.client, r.blocker, "the next job is to begin") // the checks judge the response
+		r.stage.Host.Workload(topo.Client(0), "dequeue", func(env core.Env) {
+			// The checks judge the response.
+			_, _ = r.stage.audit.Cancel(env, r.client, r.blocker, "the next job is to begin")
 		})
 	}
 }

@@ -47,17 +47,19 @@ const ongoing = -1
 
 // actor does what an operator or an accident does.
 type actor struct {
-	*Stage
+	stage  *Stage
 	env    core.Env
 	client *client.Client
 	id     string // the job's ID
 }
 
-func (a actor) wait(seconds float64) { a.sleep(a.env, time.Duration(seconds*float64(time.Second))) }
+func (a actor) wait(seconds float64) {
+	a.stage.sleep(a.env, time.Duration(seconds*float64(time.Second)))
+}
 
 func (a actor) kill(nodes ...string) {
 	for _, node := range nodes {
-		a.World.Node(node).Crash()
+		a.stage.World.Node(node).Crash()
 	}
 }
 
@@ -65,19 +67,19 @@ func (a actor) killFor(seconds float64, nodes ...string) {
 	a.kill(nodes...)
 	a.wait(seconds)
 	for _, node := range nodes {
-		a.World.Node(node).Restart()
+		a.stage.World.Node(node).Restart()
 	}
 }
 
 func (a actor) pauseFor(seconds float64, node string) {
-	a.World.Node(node).Pause()
+	a.stage.World.Node(node).Pause()
 	a.wait(seconds)
-	a.World.Node(node).Resume()
+	a.stage.World.Node(node).Resume()
 }
 
 // terminate sends SIGTERM, and waits until the process has ended.
 func (a actor) terminate(name string) {
-	node := a.World.Node(name)
+	node := a.stage.World.Node(name)
 	node.Stop()
 	for node.HasTasks() {
 		a.wait(0.1)
@@ -85,7 +87,7 @@ func (a actor) terminate(name string) {
 	node.Crash()
 }
 
-func (a actor) failLedgerFor(seconds time.Duration) { a.failLedger(a.env, seconds*time.Second) }
+func (a actor) failLedgerFor(seconds time.Duration) { a.stage.failLedger(a.env, seconds*time.Second) }
 
 const (
 	allCounted       = "COMPLETED, all requests accounted for"
@@ -106,9 +108,9 @@ func workerOutages() []outage {
 	}, {
 		row: killed, name: "cut off", load: 30 * s,
 		happen: func(a actor) {
-			a.World.Partition([]string{"w-a1"}, []string{"m-a"})
+			a.stage.World.Partition([]string{"w-a1"}, []string{"m-a"})
 			a.wait(20)
-			a.World.Heal()
+			a.stage.World.Heal()
 		},
 		outcome: continuedExactly,
 		events: []dated{
@@ -235,7 +237,7 @@ func otherOutages() []outage {
 		happen: func(a actor) {
 			a.env.Go("cancel", func() {
 				a.wait(1)
-				_, _ = a.audit.Cancel(a.env, a.client, a.id, "by the test") // it is not stored
+				_, _ = a.stage.audit.Cancel(a.env, a.client, a.id, "by the test") // it is not stored
 			})
 			a.failLedgerFor(15)
 		},
@@ -331,7 +333,7 @@ func (o outage) record(t *testing.T) (file []byte) {
 		Body: func(s *Stage) {
 			s.Client(0, func(env core.Env, c *client.Client) {
 				var err error
-				file, err = o.play(actor{Stage: s, env: env, client: c})
+				file, err = o.play(actor{stage: s, env: env, client: c})
 				require.NoError(s.Run, err)
 			})
 		},
@@ -342,27 +344,27 @@ func (o outage) record(t *testing.T) (file []byte) {
 
 func (o outage) play(a actor) (file []byte, err error) {
 	job := func(name string, load time.Duration) protocol.JobSpec {
-		spec := a.job(name, 4, load)
+		spec := a.stage.job(name, 4, load)
 		spec.ShareTarget, spec.Windows, spec.Deadline = false, stats.DefaultConfig(), load+30*time.Second
 		spec.Windows.Size = 500 * time.Millisecond
 		return spec
 	}
 	a.wait(3) // until every node has found the leader
 	if o.blocked > 0 {
-		defer a.await(a.env, a.mustSubmit(a.env, a.client, job("first", o.blocked)), maxJobWait)
+		defer a.stage.await(a.env, a.stage.mustSubmit(a.env, a.client, job("first", o.blocked)), maxJobWait)
 	}
 	spec := job("job", o.load)
 	if o.cores > 0 {
 		spec.Workflows[0].Cores = o.cores
 	}
-	session := a.mustSubmit(a.env, a.client, spec)
+	session := a.stage.mustSubmit(a.env, a.client, spec)
 	a.id = session.Job()
 	a.wait(5)
-	a.runFaults(a.env, func() { o.happen(a) })
+	a.stage.runFaults(a.env, func() { o.happen(a) })
 	if o.asks {
 		status, err := a.client.StatusWithIncident(a.env.Context(), a.id)
-		require.NoError(a.Run, err)
-		defer a.await(a.env, session, maxJobWait)
+		require.NoError(a.stage.Run, err)
+		defer a.stage.await(a.env, session, maxJobWait)
 		return outcome.IncidentJSON(status)
 	}
 	result, _ := session.Wait(a.env.Context()) // without a gate, it is the result so far

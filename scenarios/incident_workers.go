@@ -19,21 +19,21 @@ func isSilence(kind incident.Kind) bool {
 // failWorkers injects a fault into the workers that it selects. The fault is from an incident: the recorded outages of
 // a real job, which this run reproduces. label names the fault in the run's choices.
 func (r *incidentRun) failWorkers(f incidents.Fault, label string, lasts time.Duration) {
-	managers := r.audit.Shape.ManagersOf(topo.Datacenter(f.Datacenter))
+	managers := r.stage.audit.Shape.ManagersOf(topo.Datacenter(f.Datacenter))
 	for _, worker := range r.victimsOf(f) {
 		r.victims = append(r.victims, worker)
 		switch {
 		case !isSilence(f.Kind):
 			r.takeDown(worker, f.Graceful, lasts, r.beginFault(worker))
-		case f.Kind != incident.WorkerCutOff && check.Draw(r.Run, label+" is a pause", true, false):
+		case f.Kind != incident.WorkerCutOff && check.Draw(r.stage.Run, label+" is a pause", true, false):
 			r.pause(worker, lasts, r.beginFault(worker))
 		default:
-			r.stallLinks(worker, managers, lasts, r.beginFault(worker))
+			r.stage.stallLinks(worker, managers, lasts, r.beginFault(worker))
 		}
 	}
 	if f.Kind == incident.NoWorkers && !f.Permanent {
 		healed := r.beginFault("")
-		r.World.After(lasts, "a worker joins", func() {
+		r.stage.World.After(lasts, "a worker joins", func() {
 			r.ensureWorker(f.Datacenter)
 			healed()
 		})
@@ -65,7 +65,7 @@ func (r *incidentRun) victimsOf(f incidents.Fault) []string {
 
 // workersOf returns the names of a datacenter's workers.
 func (r *incidentRun) workersOf(dc int) (names []string) {
-	for i := range r.Shape.Workers {
+	for i := range r.stage.Shape.Workers {
 		names = append(names, topo.Worker(dc, i))
 	}
 	return names
@@ -74,7 +74,7 @@ func (r *incidentRun) workersOf(dc int) (names []string) {
 // ensureWorker restarts one worker of a datacenter if all its workers are down.
 func (r *incidentRun) ensureWorker(dc int) {
 	workers := r.workersOf(dc)
-	if !slices.ContainsFunc(workers, func(worker string) bool { return r.World.Node(worker).Up() }) {
-		r.World.Node(workers[0]).Restart()
+	if !slices.ContainsFunc(workers, func(worker string) bool { return r.stage.World.Node(worker).Up() }) {
+		r.stage.World.Node(workers[0]).Restart()
 	}
 }

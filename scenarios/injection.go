@@ -16,7 +16,7 @@ import (
 // injection is a fault that is being injected. An intermittent fault has one injection for each piece, that is, for
 // each period in which it is active.
 type injection struct {
-	*Stage
+	stage *Stage
 	fault
 	// aimer injects aimed faults, which an event of the run triggers. It is nil for a fault that the run's plan has
 	// scheduled at a fixed time.
@@ -27,7 +27,7 @@ type injection struct {
 // newInjection aims a fault at the nodes on the path from the worker f.near to the client.
 func (s *Stage) newInjection(f fault, a *aimer) *injection {
 	return &injection{
-		Stage: s, fault: f, aimer: a, gate: cmp.Or(s.audit.Leader().Node, topo.Gate),
+		stage: s, fault: f, aimer: a, gate: cmp.Or(s.audit.Leader().Node, topo.Gate),
 		manager: topo.Manager(f.near.dc), worker: topo.Worker(f.near.dc, f.near.worker),
 	}
 }
@@ -35,26 +35,26 @@ func (s *Stage) newInjection(f fault, a *aimer) *injection {
 // inject records a fault's outage, and injects the fault piece by piece.
 func (u *userRun) inject(env core.Env, f fault) {
 	const poll = 10 * time.Millisecond
-	i := u.newInjection(f, nil)
-	began := u.World.Now()
-	u.World.TraceFault(fmt.Sprintf("%s, for %v, near %s", f.name, f.lasts, i.worker))
+	i := u.stage.newInjection(f, nil)
+	began := u.stage.World.Now()
+	u.stage.World.TraceFault(fmt.Sprintf("%s, for %v, near %s", f.name, f.lasts, i.worker))
 	u.recordOutage(f.outage(began, u.plan.shape))
 	if f.isContinuous {
 		f.pausePoints = nil
 	}
 	// A pause lasts for f.gap or, if that is 0, until the gate has applied another entry.
 	for n, end := range append(slices.Clip(f.pausePoints), 1) {
-		left := func() time.Duration { return max(began+time.Duration(end*float64(f.lasts))-u.World.Now(), 0) }
+		left := func() time.Duration { return max(began+time.Duration(end*float64(f.lasts))-u.stage.World.Now(), 0) }
 		if n > 0 {
-			u.sleep(env, min(f.gap, left()))
+			u.stage.sleep(env, min(f.gap, left()))
 			for before := u.entries; f.gap == 0 && u.entries == before && left() > poll; {
-				u.sleep(env, poll)
+				u.stage.sleep(env, poll)
 			}
 		}
 		piece := *i
 		piece.lasts = left()
 		f.inject(&piece)
-		u.sleep(env, piece.lasts)
+		u.stage.sleep(env, piece.lasts)
 	}
 }
 
@@ -78,7 +78,7 @@ func (i *injection) begin(worker string) (healed func()) {
 func (i *injection) duringFault(begin, end func()) {
 	healed := i.begin("")
 	begin()
-	i.World.After(i.lasts, "release", func() {
+	i.stage.World.After(i.lasts, "release", func() {
 		end()
 		healed()
 	})
@@ -86,10 +86,10 @@ func (i *injection) duringFault(begin, end func()) {
 
 // pause pauses a node. It does not resume a process that another fault had paused, or that has restarted meanwhile.
 func (i *injection) pause(name string) {
-	node := i.World.Node(name)
+	node := i.stage.World.Node(name)
 	wasRunning, incarnation := node.Up() && !node.Paused(), node.Incarnation()
 	if wasRunning {
-		i.audit.Paused(name, i.lasts)
+		i.stage.audit.Paused(name, i.lasts)
 	}
 	i.duringFault(node.Pause, func() {
 		if wasRunning && node.Incarnation() == incarnation {
@@ -100,18 +100,18 @@ func (i *injection) pause(name string) {
 
 // suspend suspends a running node as if its machine slept: its monotonic clock stands still meanwhile.
 func (i *injection) suspend(name string) {
-	if node := i.World.Node(name); node.Up() && !node.Paused() {
-		i.audit.Suspend(name, i.lasts)
+	if node := i.stage.World.Node(name); node.Up() && !node.Paused() {
+		i.stage.audit.Suspend(name, i.lasts)
 		// Heartbeats need a while to reveal the suspension.
-		i.audit.Disturbed = max(i.audit.Disturbed, i.World.Now()+i.lasts+2*time.Second)
+		i.stage.audit.Disturbed = max(i.stage.audit.Disturbed, i.stage.World.Now()+i.lasts+2*time.Second)
 	}
 }
 
 // jump makes the wall clock of a node jump.
 func (i *injection) jump(node string, by time.Duration) {
-	i.user.history.jumps = append(i.user.history.jumps, node)
-	i.user.updateExpected()
-	i.World.Node(node).JumpWall(by)
+	i.stage.user.history.jumps = append(i.stage.user.history.jumps, node)
+	i.stage.user.updateExpected()
+	i.stage.World.Node(node).JumpWall(by)
 }
 
 // neverHealed is the duration of a fault that is never healed.
@@ -147,7 +147,7 @@ func (s *Stage) restart(name string, leaves bool, down time.Duration, healed fun
 func (i *injection) crashPeer(name string) {
 	if !topo.IsClient(name) {
 		i.aimer.mayLoseWorker = i.aimer.mayLoseWorker || topo.IsWorker(name)
-		i.restart(name, false, i.lasts, i.begin(""))
+		i.stage.restart(name, false, i.lasts, i.begin(""))
 	}
 }
 
@@ -169,7 +169,7 @@ func (s *Stage) holdFor(lasts time.Duration, healed func(), links ...sim.Link) {
 	})
 }
 
-func (i *injection) holdLink(l sim.Link) { i.holdFor(i.lasts, i.begin(""), l) }
+func (i *injection) holdLink(l sim.Link) { i.stage.holdFor(i.lasts, i.begin(""), l) }
 
 // stallLinks stalls the links between a node and its peers for a time.
 func (s *Stage) stallLinks(node string, peers []string, lasts time.Duration, healed func()) {
@@ -181,7 +181,7 @@ func (s *Stage) stallLinks(node string, peers []string, lasts time.Duration, hea
 }
 
 func (i *injection) drawLink() sim.Link {
-	return check.Draw(i.Run, i.label()+" affects", sim.Link{From: i.gate, To: i.manager},
+	return check.Draw(i.stage.Run, i.label()+" affects", sim.Link{From: i.gate, To: i.manager},
 		sim.Link{From: i.manager, To: i.gate}, sim.Link{From: i.manager, To: i.worker},
 		sim.Link{From: i.worker, To: i.manager}, sim.Link{From: i.gate, To: topo.Client(0)})
 }
@@ -189,8 +189,8 @@ func (i *injection) drawLink() sim.Link {
 // delayClass delays all messages of one class, so that other messages overtake them.
 func (i *injection) delayClass() {
 	const by = 400 * time.Millisecond
-	class := check.Draw(i.Run, i.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
-	i.World.TraceFault(fmt.Sprintf("messages of the class %v are late for %v", class, i.lasts))
+	class := check.Draw(i.stage.Run, i.label()+" delays", core.Normal, core.Normal, core.Low, core.High)
+	i.stage.World.TraceFault(fmt.Sprintf("messages of the class %v are late for %v", class, i.lasts))
 	i.addRule("late class", i.lasts+by, "", sim.DeliverAfter(by/2), func(p sim.Packet) bool { return p.Class == class })
 }
 
@@ -198,7 +198,7 @@ func (i *injection) delayClass() {
 // Messages of other methods thus overtake all their retries.
 func (i *injection) loseMethod() {
 	kinds, method, to := invariant.MessageKinds{}, i.aimer.method, i.aimer.link.To
-	i.World.TraceFault("each " + method + " to " + to + " is lost for " + i.lasts.String())
+	i.stage.World.TraceFault("each " + method + " to " + to + " is lost for " + i.lasts.String())
 	i.addRule("lost method", i.lasts, i.worker, sim.DropPacket(), func(p sim.Packet) bool {
 		return methodOf(kinds.Of(p.Body)) == method && p.Link.To == to
 	})
@@ -208,13 +208,13 @@ func (i *injection) loseMethod() {
 // which the function is returns true. worker names the worker that the fault may take down, or is empty.
 func (i *injection) addRule(name string, lasts time.Duration, worker string, v sim.Verdict, is func(sim.Packet) bool) {
 	healed := i.begin(worker)
-	rule := i.World.AddRule(name, func(p sim.Packet) sim.Verdict {
+	rule := i.stage.World.AddRule(name, func(p sim.Packet) sim.Verdict {
 		if !isLedgerPacket(p) && is(p) {
 			return v
 		}
 		return sim.NextRule()
 	})
-	i.World.After(lasts, "release", func() {
+	i.stage.World.After(lasts, "release", func() {
 		rule.Remove()
 		healed()
 	})

@@ -22,7 +22,7 @@ func TestLoadStopsWhileNoneOfTheGatesBehindOneNameLeads(t *testing.T) {
 			p.faults = []fault{faultAt(ledgerFails, 3, 30)}
 			p.actions = []plannedAction{{what: interrupts, at: 18 * time.Second}}
 		})
-		require.Equal(t, "gates", u.cluster.GateName)
+		require.Equal(t, "gates", u.stage.cluster.GateName)
 		require.Nil(t, o.Failure)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // mildCase is a running job at 20 requests a second, and its client.
 type mildCase struct {
-	*Stage
+	stage   *Stage
 	env     core.Env
 	client  *client.Client
 	session *client.Session
@@ -53,9 +53,9 @@ func mustCostNothing(t *testing.T, shape Shape, length time.Duration, script fun
 // hold delays the messages of a link.
 func (m mildCase) hold(from, to string, d time.Duration) {
 	link := sim.Link{From: from, To: to}
-	m.World.Hold(link)
-	m.sleep(m.env, d)
-	m.World.Release(link)
+	m.stage.World.Hold(link)
+	m.stage.sleep(m.env, d)
+	m.stage.World.Release(link)
 }
 
 // A full buffer raises the manager's backpressure level to REJECT, which delays the workers' entries.
@@ -64,14 +64,14 @@ func TestRejectMovesNoRequestToAnotherWindow(t *testing.T) {
 	shape := Shape{Manager: func(_ *Stage, _ int, c *manager.Config) { c.ExtraFill = func() float64 { return fill } }}
 	mustCostNothing(t, shape, 10*time.Second, func(m mildCase) {
 		fill = 1
-		m.sleep(m.env, 4*time.Second)
+		m.stage.sleep(m.env, 4*time.Second)
 		fill = 0
-		m.await(m.env, m.session, maxJobWait)
+		m.stage.await(m.env, m.session, maxJobWait)
 		books := m.session.Books() // the accumulated content of all pushes to the client
 		windows := books.Windows()
-		require.GreaterOrEqual(m.Run, len(windows), 40)
+		require.GreaterOrEqual(m.stage.Run, len(windows), 40)
 		for _, w := range windows {
-			require.LessOrEqual(m.Run, w.Counts.Sent(), uint64(6), "three from each worker fit into 250 ms")
+			require.LessOrEqual(m.stage.Run, w.Counts.Sent(), uint64(6), "three from each worker fit into 250 ms")
 		}
 	})
 }
@@ -80,57 +80,57 @@ func TestRejectMovesNoRequestToAnotherWindow(t *testing.T) {
 // arrived late for their windows.
 func TestAGapHasTheLatestRevisionOfEachWindow(t *testing.T) {
 	mustCostNothing(t, Shape{Gate: func(c *gate.Config) { c.ReplayLog = 16 }}, 30*time.Second, func(m mildCase) {
-		m.audit.Mild = false // A gap has only the sum of its windows.
-		m.World.Partition([]string{topo.Gate}, []string{topo.Client(0)})
-		m.sleep(m.env, 2*time.Second)
+		m.stage.audit.Mild = false // A gap has only the sum of its windows.
+		m.stage.World.Partition([]string{topo.Gate}, []string{topo.Client(0)})
+		m.stage.sleep(m.env, 2*time.Second)
 		m.hold(topo.Worker(0, 1), topo.Manager(0), 3*time.Second)
-		m.sleep(m.env, 20*time.Second)
-		m.World.Heal()
-		m.await(m.env, m.session, maxJobWait)
+		m.stage.sleep(m.env, 20*time.Second)
+		m.stage.World.Heal()
+		m.stage.await(m.env, m.session, maxJobWait)
 		books := m.session.Books()
-		require.EqualValues(m.Run, 600, books.Windowed().Sent())
+		require.EqualValues(m.stage.Run, 600, books.Windowed().Sent())
 	})
 }
 
 func TestWorkersLeaveAStalledManagerForItsStandby(t *testing.T) {
 	mustCostNothing(t, Shape{Standbys: 1}, 30*time.Second, func(m mildCase) {
-		leader := m.World.Node(topo.Manager(0))
+		leader := m.stage.World.Node(topo.Manager(0))
 		leader.Pause()
-		m.await(m.env, m.session, maxJobWait)
+		m.stage.await(m.env, m.session, maxJobWait)
 		leader.Resume()
 	})
 }
 
 func TestAGateThatShutsDownWaitsForItsSlowestClient(t *testing.T) {
 	mustCostNothing(t, Shape{Clients: 2}, 4*time.Second, func(m mildCase) {
-		m.Client(1, func(env core.Env, c *client.Client) {
-			_, err := m.attach(c, m.session.Job(), 0).Wait(env.Context())
-			require.NoError(m.Run, err)
+		m.stage.Client(1, func(env core.Env, c *client.Client) {
+			_, err := m.stage.attach(c, m.session.Job(), 0).Wait(env.Context())
+			require.NoError(m.stage.Run, err)
 		})
-		m.sleep(m.env, time.Second)
-		m.World.Node(topo.Gate).Stop()
+		m.stage.sleep(m.env, time.Second)
+		m.stage.World.Node(topo.Gate).Stop()
 		m.hold(topo.Client(1), topo.Gate, 4*time.Second)
 	})
 }
 
 func TestAGateThatShutsDownAcceptsTheRetryOfASubmission(t *testing.T) {
 	mustCostNothing(t, Shape{}, 4*time.Second, func(m mildCase) {
-		m.World.Node(topo.Gate).Stop()
-		m.sleep(m.env, time.Second)
-		again, err := m.audit.Register(m.env, m.client, m.job("j", 20, 4*time.Second))
-		require.NoError(m.Run, err)
-		require.Equal(m.Run, m.session.Job(), again.Job)
+		m.stage.World.Node(topo.Gate).Stop()
+		m.stage.sleep(m.env, time.Second)
+		again, err := m.stage.audit.Register(m.env, m.client, m.stage.job("j", 20, 4*time.Second))
+		require.NoError(m.stage.Run, err)
+		require.Equal(m.stage.Run, m.session.Job(), again.Job)
 	})
 }
 
 func TestClosingASessionTwiceLeavesTheNextSessionOpen(t *testing.T) {
 	mustCostNothing(t, Shape{Clients: 2}, 4*time.Second, func(m mildCase) {
-		m.Client(1, func(env core.Env, c *client.Client) {
-			old := m.attach(c, m.session.Job(), 0)
+		m.stage.Client(1, func(env core.Env, c *client.Client) {
+			old := m.stage.attach(c, m.session.Job(), 0)
 			old.Close()
-			next := m.attach(c, m.session.Job(), 0)
+			next := m.stage.attach(c, m.session.Job(), 0)
 			old.Close()
-			m.awaitCompleted(env, next)
+			m.stage.awaitCompleted(env, next)
 		})
 	})
 }

@@ -29,10 +29,10 @@ type move struct {
 func (r *settlingRun) drawOpening() []move {
 	// usual and late are delays. replyTo, followed by a method, is the name that MessageKinds gives to a reply.
 	const usual, late, replyTo = time.Millisecond, quickTimeout * 4 / 5, "frame 2 of "
-	if !check.Draw(r.Run, "it has an opening", false, false, false, true) {
+	if !check.Draw(r.stage.Run, "it has an opening", false, false, false, true) {
 		return nil
 	}
-	return check.Draw(r.Run, "the opening",
+	return check.Draw(r.stage.Run, "the opening",
 		opening{"an overloaded manager falls silent", []move{
 			{protocol.MethodReport, usual, rejectAll}, {protocol.MethodReport, usual, ""},
 			{protocol.MethodManagerRegister, 0, isolateManager},
@@ -60,19 +60,19 @@ func (r *settlingRun) applyOpening(moves []move) {
 		return
 	}
 	kinds := invariant.MessageKinds{}
-	r.World.AddRule("opening", func(p sim.Packet) sim.Verdict {
+	r.stage.World.AddRule("opening", func(p sim.Packet) sim.Verdict {
 		if len(moves) == 0 || r.maxFaults == 0 || isLedgerPacket(p) || methodOf(kinds.Of(p.Body)) != moves[0].method {
 			return sim.NextRule()
 		}
 		m, label, near := moves[0], "move "+oneBased(len(moves)), r.aimAt(p, moves[0].method)
-		r.World.After(2*m.delay, "aim", func() {
+		r.stage.World.After(2*m.delay, "aim", func() {
 			if f := r.drawFault(label, []faultName{m.fault}); f.kind != "" {
 				r.inject(f, near)
 			}
 		})
 		moves = moves[1:]
 		if len(moves) == 0 {
-			r.World.After(quickTimeout, "aim", r.aimAtMessages)
+			r.stage.World.After(quickTimeout, "aim", r.aimAtMessages)
 		}
 		return r.delayPacket(m.delay)
 	})

@@ -15,7 +15,7 @@ import (
 // act performs a planned action of the simulated user while `windtunnel run` runs: a command in another terminal, or
 // Ctrl-C.
 func (u *userRun) act(env core.Env, a plannedAction) {
-	a.at = u.World.Now()
+	a.at = u.stage.World.Now()
 	u.acted = append(u.acted, a)
 	switch a.what {
 	case setsRate:
@@ -23,12 +23,12 @@ func (u *userRun) act(env core.Env, a plannedAction) {
 		u.change(env, protocol.Change{Workflow: "wf", Rate: rate})
 	case pausesBriefly:
 		u.change(env, protocol.Change{Action: load.Pause})
-		u.sleep(env, a.lasts)
+		u.stage.sleep(env, a.lasts)
 		u.change(env, protocol.Change{Action: load.Resume})
 	case pausesForGood:
 		if u.change(env, protocol.Change{Action: load.Pause}) {
-			u.recordStop(invariant.Stop{Job: u.job, At: u.World.Now(), IsPause: true})
-			u.Run.Reached("a job stayed paused")
+			u.recordStop(invariant.Stop{Job: u.job, At: u.stage.World.Now(), IsPause: true})
+			u.stage.Run.Reached("a job stayed paused")
 		}
 	case interrupts:
 		u.recordStop(invariant.Stop{Job: u.job, At: a.at})
@@ -37,7 +37,9 @@ func (u *userRun) act(env core.Env, a plannedAction) {
 		u.cancel(env, u.client, u.job)
 	case cancelsOtherJob:
 		if u.otherJob != "" {
-			u.Host.Workload(topo.Client(1), "cancel", func(env core.Env) { u.cancel(env, u.otherClient, u.otherJob) })
+			u.stage.Host.Workload(topo.Client(1), "cancel", func(env core.Env) {
+				u.cancel(env, u.otherClient, u.otherJob)
+			})
 		}
 	case aborts, noAction:
 	}
@@ -53,10 +55,10 @@ func (u *userRun) recordStop(s invariant.Stop) {
 // long these effects may last beyond the call's response.
 func (u *userRun) during(periods *[]invariant.Period, after time.Duration, call func()) {
 	i := len(*periods)
-	*periods = append(*periods, invariant.Period{From: u.World.Now(), Until: u.World.Now() + time.Hour})
+	*periods = append(*periods, invariant.Period{From: u.stage.World.Now(), Until: u.stage.World.Now() + time.Hour})
 	u.updateExpected()
 	call()
-	(*periods)[i].Until = u.World.Now() + after
+	(*periods)[i].Until = u.stage.World.Now() + after
 	u.updateExpected()
 }
 
@@ -64,7 +66,7 @@ func (u *userRun) during(periods *[]invariant.Period, after time.Duration, call 
 func (u *userRun) change(env core.Env, c protocol.Change) (isConfirmed bool) {
 	c.Job = u.job
 	u.during(&u.history.changes, 2*time.Second, func() {
-		_, err := u.audit.Model.Change(env.Context(), u.client, c)
+		_, err := u.stage.audit.Model.Change(env.Context(), u.client, c)
 		isConfirmed = err == nil
 	})
 	return isConfirmed
@@ -72,15 +74,15 @@ func (u *userRun) change(env core.Env, c protocol.Change) (isConfirmed bool) {
 
 // cancel does what `windtunnel cancel` does. The user repeats it only if it fails during an outage of the network.
 func (u *userRun) cancel(env core.Env, c *client.Client, job string) {
-	u.recordStop(invariant.Stop{Job: job, At: u.World.Now()})
-	for !u.audit.Ended(job) {
-		began := u.World.Now()
+	u.recordStop(invariant.Stop{Job: job, At: u.stage.World.Now()})
+	for !u.stage.audit.Ended(job) {
+		began := u.stage.World.Now()
 		ctx, stop := env.WithTimeout(env.Context(), 5*time.Second)
 		_, err := auditedGate{u, c}.CancelWith(ctx,
 			protocol.Cancel{Job: job, Reason: "by the script", Cause: protocol.CancelByUser})
 		stop()
-		u.sleep(env, time.Second)
-		if err == nil || !overlaps(u.expected.Blocked, began, u.World.Now()) {
+		u.stage.sleep(env, time.Second)
+		if err == nil || !overlaps(u.expected.Blocked, began, u.stage.World.Now()) {
 			return
 		}
 	}
@@ -95,9 +97,9 @@ type auditedGate struct {
 // CancelWith implements follow.Gate.
 func (g auditedGate) CancelWith(ctx context.Context, in protocol.Cancel) (answer protocol.Cancelling, err error) {
 	u := g.run
-	u.during(&u.history.cancels, u.audit.Gate.CancelWait, func() {
-		answer, err = u.audit.Cancelled(in.Job, func() (protocol.Cancelling, error) {
-			return u.audit.Model.CancelWith(ctx, g.Client, in)
+	u.during(&u.history.cancels, u.stage.audit.Gate.CancelWait, func() {
+		answer, err = u.stage.audit.Cancelled(in.Job, func() (protocol.Cancelling, error) {
+			return u.stage.audit.Model.CancelWith(ctx, g.Client, in)
 		})
 	})
 	return answer, err //nolint:wrapcheck // as the client returns it

@@ -46,24 +46,24 @@ func (u *userRun) recordPairCoverage() {
 	for _, o := range u.history.outages {
 		for _, f := range pairedFeatures() {
 			if u.plan.has[f] {
-				u.Run.Reached(pair(f, o.class))
+				u.stage.Run.Reached(pair(f, o.class))
 			}
 		}
 		for _, a := range u.acted {
 			if a.at > o.From-2*time.Second && a.at < o.Until+recoveryTime {
-				u.Run.Reached(pair(a.what, o.class))
+				u.stage.Run.Reached(pair(a.what, o.class))
 			}
 		}
 		for _, other := range u.history.outages {
 			if slices.Index(classes, other.class) < slices.Index(classes, o.class) {
-				u.Run.Reached(pair(other.class, o.class))
+				u.stage.Run.Reached(pair(other.class, o.class))
 			}
 		}
 	}
-	if u.audit.Mild { // the run had only faults that must not change any job's result
-		u.Run.Reached(wasMild)
+	if u.stage.audit.Mild { // the run had only faults that must not change any job's result
+		u.stage.Run.Reached(wasMild)
 	} else {
-		u.Run.Reached(exceededLimit)
+		u.stage.Run.Reached(exceededLimit)
 	}
 }
 
@@ -82,7 +82,7 @@ func (u *userRun) recordEndCoverage(end *outcome.Ending) {
 		{"a threshold aborted a run", end.Aborted != nil}, {"a run could not be guarded", end.Unguarded},
 	} {
 		if state.reached {
-			u.Run.Reached(state.name)
+			u.stage.Run.Reached(state.name)
 		}
 	}
 }

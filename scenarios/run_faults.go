@@ -139,8 +139,8 @@ func faultKinds() []faultKind {
 		name: ledgerFails, class: ledgerFaults, interrupts: ledgerOutage, needsLedger: true,
 		inject: func(i *injection) {
 			healed := i.begin("")
-			i.Host.Workload(topo.Client(0), i.label(), func(env core.Env) {
-				i.failLedger(env, i.lasts)
+			i.stage.Host.Workload(topo.Client(0), i.label(), func(env core.Env) {
+				i.stage.failLedger(env, i.lasts)
 				healed()
 			})
 		},
@@ -172,14 +172,16 @@ func faultNamed(name faultName) faultKind {
 // scenario, or history.expected does not know their consequences.
 func aimedOnlyFaults() []faultKind {
 	acts := func(actions ...action) func(*injection) {
-		return func(i *injection) { i.generated.actNow(i.label(), actions...) }
+		return func(i *injection) { i.stage.generated.actNow(i.label(), actions...) }
 	}
-	isolate := func(i *injection, node string) { i.stallLinks(node, []string{i.manager}, i.lasts, i.begin(i.worker)) }
+	isolate := func(i *injection, node string) {
+		i.stage.stallLinks(node, []string{i.manager}, i.lasts, i.begin(i.worker))
+	}
 	return []faultKind{
 		{name: gateAway, inject: func(i *injection) {
 			i.aimer.mayLoseWorker = true
-			for _, name := range i.audit.Shape.GateNames() {
-				i.restart(name, false, i.lasts, i.begin(""))
+			for _, name := range i.stage.audit.Shape.GateNames() {
+				i.stage.restart(name, false, i.lasts, i.begin(""))
 			}
 		}},
 		{name: isolateWorker, inject: func(i *injection) { isolate(i, i.worker) }},
@@ -188,8 +190,8 @@ func aimedOnlyFaults() []faultKind {
 		{name: crashReceiver, inject: func(i *injection) { i.crashPeer(i.aimer.link.To) }},
 		{name: cutLink, inject: func(i *injection) {
 			link := i.drawLink()
-			i.World.Cut(link.From, link.To)
-			i.holdFor(0, i.begin(""), link)
+			i.stage.World.Cut(link.From, link.To)
+			i.stage.holdFor(0, i.begin(""), link)
 		}},
 		{name: holdLink, inject: func(i *injection) { i.holdLink(i.drawLink()) }},
 		{name: loseMethod, inject: (*injection).loseMethod}, {name: delayClass, inject: (*injection).delayClass},
@@ -241,11 +243,11 @@ func restartFaults() (all []faultKind) {
 			if n.role == worker.role {
 				lost = i.worker
 			}
-			i.restart(n.name(i), graceful, i.lasts, i.begin(lost))
+			i.stage.restart(n.name(i), graceful, i.lasts, i.begin(lost))
 		}
 		crash.inject = func(i *injection) { restart(i, false) }
 		stop.inject = func(i *injection) {
-			if node := i.World.Node(n.name(i)); i.aimer == nil { // The length of a planned outage is fixed.
+			if node := i.stage.World.Node(n.name(i)); i.aimer == nil { // The length of a planned outage is fixed.
 				i.duringFault(node.Stop, node.Restart)
 			} else {
 				restart(i, true)
@@ -261,7 +263,7 @@ func restartFaults() (all []faultKind) {
 		needsLedger: true, movesClock: true, isContinuous: true,
 		inject: func(i *injection) {
 			i.jump(i.gate, i.clock.by)
-			i.restart(i.gate, false, i.lasts, i.begin(""))
+			i.stage.restart(i.gate, false, i.lasts, i.begin(""))
 		},
 	})
 }
@@ -270,11 +272,11 @@ func restartFaults() (all []faultKind) {
 // their backpressure. If the fault is aimed, all managers reject entries instead.
 func fillManager(level float64) func(*injection) {
 	return func(i *injection) {
-		if g := i.generated; i.aimer != nil {
-			i.World.TraceFault(fmt.Sprint("the managers reject entries for ", i.lasts))
+		if g := i.stage.generated; i.aimer != nil {
+			i.stage.World.TraceFault(fmt.Sprint("the managers reject entries for ", i.lasts))
 			i.duringFault(func() { g.overloads++ }, func() { g.overloads-- })
 		} else {
-			i.duringFault(func() { i.user.fill[i.near.dc] = level }, func() { i.user.fill[i.near.dc] = 0 })
+			i.duringFault(func() { i.stage.user.fill[i.near.dc] = level }, func() { i.stage.user.fill[i.near.dc] = 0 })
 		}
 	}
 }
@@ -287,8 +289,8 @@ func faultsAtCalls(name, path string, interrupts interruption) faultKind {
 		inject: func(i *injection) {
 			delay := max(min(siteDelay, i.lasts/2), time.Millisecond)
 			faults := sim.SiteFaults{Only: []string{path}, Until: max(i.lasts-delay, delay), MaxDelay: delay, OneIn: 8}
-			if err := i.World.InjectAtSites(faults); err != nil {
-				i.Run.Fatalf("%v", err)
+			if err := i.stage.World.InjectAtSites(faults); err != nil {
+				i.stage.Run.Fatalf("%v", err)
 			}
 		},
 	}

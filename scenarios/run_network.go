@@ -19,14 +19,14 @@ const (
 // setUpNetwork sets the latency between the managers and the other servers, and whether the gates share a DNS name. A
 // Shape says which nodes the cluster has; u.audit checks the run's invariants.
 func (u *userRun) setUpNetwork() {
-	for _, manager := range allManagers(u.Shape.Datacenters) {
-		for _, other := range u.audit.Shape.Servers() {
+	for _, manager := range allManagers(u.stage.Shape.Datacenters) {
+		for _, other := range u.stage.audit.Shape.Servers() {
 			u.setLoss(sim.Link{From: manager, To: other}, 0)
 		}
 	}
-	if u.Shape.Gates > 0 && check.Draw(u.Run, "the gates share a name", false, true) {
-		u.cluster.GateName = "gates"
-		u.World.SetAddresses("gates", append([]string{"dead"}, u.audit.Shape.GateNames()...)...)
+	if u.stage.Shape.Gates > 0 && check.Draw(u.stage.Run, "the gates share a name", false, true) {
+		u.stage.cluster.GateName = "gates"
+		u.stage.World.SetAddresses("gates", append([]string{"dead"}, u.stage.audit.Shape.GateNames()...)...)
 	}
 }
 
@@ -38,8 +38,9 @@ func (u *userRun) setLoss(l sim.Link, perMille int) {
 	if first := topo.Worker(0, 0); u.plan.has[largeData] && (l.From == first || l.To == first) {
 		config.Bandwidth = megabit
 	}
-	if err := errors.Join(u.World.SetLink(l.From, l.To, config), u.World.SetLink(l.To, l.From, config)); err != nil {
-		u.Run.Fatalf("%v", err)
+	world := u.stage.World
+	if err := errors.Join(world.SetLink(l.From, l.To, config), world.SetLink(l.To, l.From, config)); err != nil {
+		u.stage.Run.Fatalf("%v", err)
 	}
 }
 
@@ -64,16 +65,18 @@ func linkFaults() (all []faultKind) {
 		}
 		add(stalls, "a stall", (*injection).holdLink)
 		add(stalls, "a stall that ends in a reset", func(i *injection, l sim.Link) {
-			i.World.After(i.lasts, "reset", func() { i.World.Cut(l.To, l.From) })
+			i.stage.World.After(i.lasts, "reset", func() { i.stage.World.Cut(l.To, l.From) })
 			i.holdLink(l)
 		})
-		add(drops, "a partition", func(i *injection, l sim.Link) { i.partition(i.World.Partition, l) })
-		add(drops, "a one-way partition", func(i *injection, l sim.Link) { i.partition(i.World.PartitionOneWay, l) })
+		add(drops, "a partition", func(i *injection, l sim.Link) { i.partition(i.stage.World.Partition, l) })
+		add(drops, "a one-way partition", func(i *injection, l sim.Link) {
+			i.partition(i.stage.World.PartitionOneWay, l)
+		})
 		add(drops, "10 % loss", func(i *injection, l sim.Link) {
-			i.duringFault(func() { i.user.setLoss(l, 100) }, func() { i.user.setLoss(l, 0) })
+			i.duringFault(func() { i.stage.user.setLoss(l, 100) }, func() { i.stage.user.setLoss(l, 0) })
 		})
 		add(drops, "a black hole", func(i *injection, l sim.Link) {
-			i.leaveDeadConnections(func() { i.World.BlackHole(l.From, l.To) })
+			i.leaveDeadConnections(func() { i.stage.World.BlackHole(l.From, l.To) })
 		})
 	}
 	return append(all, faultKind{
@@ -90,10 +93,10 @@ func hostFaults() (all []faultKind) {
 			name: faultName("the " + n.role + " moves"), class: drops, interrupts: n.interrupts,
 			needsLedger: n.role == gate.role,
 			inject: func(i *injection) {
-				node := i.World.Node(n.name(i))
+				node := i.stage.World.Node(n.name(i))
 				i.leaveDeadConnections(func() {
 					node.Vanish()
-					i.World.After(i.lasts-newAddress, "return", node.Restart)
+					i.stage.World.After(i.lasts-newAddress, "return", node.Restart)
 				})
 			},
 		})
@@ -101,10 +104,10 @@ func hostFaults() (all []faultKind) {
 	return append(all, faultKind{
 		name: "the worker finds no name", class: drops, interrupts: workerLink | oneWorker,
 		inject: func(i *injection) {
-			worker := i.World.Node(i.worker)
+			worker := i.stage.World.Node(i.worker)
 			i.duringFault(func() {
 				worker.SetLookups(0, true)
-				i.World.Cut(i.worker, i.manager)
+				i.stage.World.Cut(i.worker, i.manager)
 			}, func() { worker.SetLookups(0, false) })
 		},
 	})
@@ -129,11 +132,11 @@ func (i *injection) leaveDeadConnections(begin func()) {
 // partition partitions a link. The network is healed only when the last partition of the run is over, because a World
 // cannot end a single partition.
 func (i *injection) partition(begin func(from, to []string), l sim.Link) {
-	i.user.partitions++
+	i.stage.user.partitions++
 	i.duringFault(func() { begin([]string{l.From}, []string{l.To}) }, func() {
-		i.user.partitions--
-		if i.user.partitions == 0 {
-			i.World.Heal()
+		i.stage.user.partitions--
+		if i.stage.user.partitions == 0 {
+			i.stage.World.Heal()
 		}
 	})
 }
@@ -141,11 +144,11 @@ func (i *injection) partition(begin func(from, to []string), l sim.Link) {
 // returnLast stalls the links from a datacenter's managers to the gates. If the fault is long enough, it also stalls
 // the link from one worker to its manager for a second longer, so that worker's statistics arrive last.
 func (i *injection) returnLast() {
-	if i.lasts > i.audit.Gate.Windows.LiveWithin {
-		i.holdFor(i.lasts+time.Second, func() {}, sim.Link{From: i.worker, To: i.manager})
+	if i.lasts > i.stage.audit.Gate.Windows.LiveWithin {
+		i.stage.holdFor(i.lasts+time.Second, func() {}, sim.Link{From: i.worker, To: i.manager})
 	}
-	for _, gate := range i.audit.Shape.GateNames() {
-		for _, manager := range i.audit.Shape.ManagersOf(topo.Datacenter(i.near.dc)) {
+	for _, gate := range i.stage.audit.Shape.GateNames() {
+		for _, manager := range i.stage.audit.Shape.ManagersOf(topo.Datacenter(i.near.dc)) {
 			i.holdLink(sim.Link{From: manager, To: gate})
 		}
 	}

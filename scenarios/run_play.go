@@ -24,7 +24,7 @@ import (
 
 // userRun executes a runPlan: it plays a user who runs one `windtunnel run`, and injects the plan's faults.
 type userRun struct {
-	*Stage
+	stage    *Stage
 	plan     *runPlan
 	settings *settings
 	history  history
@@ -50,7 +50,7 @@ func (s *Stage) prepareRun(p *runPlan) {
 	set := p.settings()
 	set.gate.PushInterval = s.audit.Gate.PushInterval // keep the stage's interval, which may be longer to save CPU time
 	u := &userRun{
-		Stage: s, plan: p, settings: set, history: p.newHistory(),
+		stage: s, plan: p, settings: set, history: p.newHistory(),
 		anchorJobs: map[string]bool{}, waitOf: map[string]int{}, openedAt: map[stats.Stream]time.Duration{},
 	}
 	s.user, s.Shape = u, Shape{
@@ -132,8 +132,8 @@ func (u *userRun) reachAnchor(moment anchor, job string) {
 	}
 	u.anchorJobs[job] = true
 	if job == u.job {
-		u.World.After(0, string(moment), func() {
-			u.Host.Workload(topo.Client(0), "anchor", func(core.Env) { u.anchored.Open() })
+		u.stage.World.After(0, string(moment), func() {
+			u.stage.Host.Workload(topo.Client(0), "anchor", func(core.Env) { u.anchored.Open() })
 		})
 	}
 }
@@ -142,20 +142,20 @@ func (u *userRun) reachAnchor(moment anchor, job string) {
 // requirements in mid-run are never stricter than the requirements at the end of the run.
 func (u *userRun) updateExpected() {
 	u.expected = u.history.expected()
-	u.audit.Mild = !u.expected.Holes && !u.plan.mayFailLogin()
-	u.audit.LateChange = u.expected.LateChange
+	u.stage.audit.Mild = !u.expected.Holes && !u.plan.mayFailLogin()
+	u.stage.audit.LateChange = u.expected.LateChange
 }
 
 func (u *userRun) recordOutage(o interval) {
 	u.history.outages = append(u.history.outages, o)
-	u.audit.Disturbed = max(u.audit.Disturbed, o.Until) // until then, nodes are unreachable on purpose
+	u.stage.audit.Disturbed = max(u.stage.audit.Disturbed, o.Until) // until then, nodes are unreachable on purpose
 	u.updateExpected()
 }
 
 // awaitSubmission waits until the time at which the user submits the job, plus after. The wait grows with the network's
 // latency, because the nodes then take longer to register.
 func (u *userRun) awaitSubmission(env core.Env, after time.Duration) {
-	u.sleep(env, u.plan.idle+20*u.plan.oneWay+max(-u.plan.otherAt, 0)+after)
+	u.stage.sleep(env, u.plan.idle+20*u.plan.oneWay+max(-u.plan.otherAt, 0)+after)
 }
 
 // spec returns the job of the plan's job file, and the criteria by which its result is judged.
@@ -165,7 +165,7 @@ func (u *userRun) spec() (protocol.JobSpec, criteria.Criteria) {
 	spec.Windows = u.settings.gate.Windows
 	spec.ResultWait, spec.Stuck, spec.QueueWait = limited.ResultWait, limited.Stuck, limited.QueueWait
 	if u.plan.has[largeData] {
-		spec.Workflows[0] = generate.WithLargeData(u.Run, spec.Workflows[0])[0]
+		spec.Workflows[0] = generate.WithLargeData(u.stage.Run, spec.Workflows[0])[0]
 	}
 	judged := criteria.Of(spec, thresholds)
 	judged.AddTo(&spec)
@@ -176,9 +176,9 @@ func (u *userRun) spec() (protocol.JobSpec, criteria.Criteria) {
 func (u *userRun) play(env core.Env, c *client.Client) {
 	u.awaitSubmission(env, 0)
 	spec, judged := u.spec()
-	submitted, err := u.audit.Register(env, c, spec)
+	submitted, err := u.stage.audit.Register(env, c, spec)
 	if err != nil {
-		u.Run.Fatalf("not submitted: %v", err)
+		u.stage.Run.Fatalf("not submitted: %v", err)
 	}
 	u.job, u.client, u.anchored = submitted.Job, c, core.NewLatch(env)
 	interrupted, interrupt := env.WithCancel(env.Context())
@@ -189,17 +189,17 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 		Open: func(begin func(*client.Session)) *client.Session { return c.FollowWith(submitted, begin) },
 		Say: func(format string, args ...any) {
 			if u.plan.has[blockedOutput] {
-				u.sleep(env, 20*time.Second)
+				u.stage.sleep(env, 20*time.Second)
 			}
 			env.Log().Info(fmt.Sprintf(format, args...))
 		},
 		Describe: func(err error) error { return err },
 	}, func(j *follow.Job) error {
-		u.audit.Witness(c, j.Session, spec) // lets the invariants observe what the session receives
+		u.stage.audit.Witness(c, j.Session, spec) // lets the invariants observe what the session receives
 		return nil
 	})
 	if err != nil {
-		u.Run.Fatalf("not followed: %v", err)
+		u.stage.Run.Fatalf("not followed: %v", err)
 	}
 	running, exit := env.WithCancel(env.Context())
 	steps := u.startSteps(running, env)
@@ -208,20 +208,20 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 	u.updateExpected()
 	exit()
 	if !u.history.gaveUp {
-		u.sleep(env, time.Second/2) // lets the session's callbacks run
+		u.stage.sleep(env, time.Second/2) // lets the session's callbacks run
 	}
 	followed.Session.Close()
 	switch {
 	case err == nil:
-		u.audit.Exited(u.plan.file, u.job, &end, &u.expected)
+		u.stage.audit.Exited(u.plan.file, u.job, &end, &u.expected)
 		u.exitCode = end.ExitCode()
 		u.recordEndCoverage(&end)
 	case !u.expected.MayLose:
-		u.Run.Fatalf("nothing is known of job %s, and no outage has exceeded a limit: %v", u.job, err)
+		u.stage.Run.Fatalf("nothing is known of job %s, and no outage has exceeded a limit: %v", u.job, err)
 	}
 	_ = steps.Wait()
-	for !u.audit.Ended(u.job) && u.World.Now() < u.audit.Disturbed+maxJobWait {
-		u.sleep(env, time.Second)
+	for !u.stage.audit.Ended(u.job) && u.stage.World.Now() < u.stage.audit.Disturbed+maxJobWait {
+		u.stage.sleep(env, time.Second)
 	}
 	u.recordPairCoverage()
 }
@@ -258,13 +258,13 @@ func (u *userRun) playOtherJob(env core.Env, c *client.Client) {
 		Rate: f.Rate, Duration: 4 * time.Second, Window: f.Window, Datacenters: f.Datacenters, Cores: f.Cores,
 	}).Job()
 	spec.Name, spec.ShareTarget = "other", u.plan.has[spareCores]
-	session, err := u.submit(env, c, spec)
-	for ; err != nil; session, err = u.submit(env, c, spec) {
-		if u.World.Now() > u.audit.Disturbed+maxJobWait {
-			u.Run.Fatalf("the other job is not submitted %v after the last fault: %v", maxJobWait, err)
+	session, err := u.stage.submit(env, c, spec)
+	for ; err != nil; session, err = u.stage.submit(env, c, spec) {
+		if u.stage.World.Now() > u.stage.audit.Disturbed+maxJobWait {
+			u.stage.Run.Fatalf("the other job is not submitted %v after the last fault: %v", maxJobWait, err)
 		}
-		u.sleep(env, 3*time.Second)
+		u.stage.sleep(env, 3*time.Second)
 	}
 	u.otherJob, u.otherClient = session.Job(), c
-	u.await(env, session, seconds(wide))
+	u.stage.await(env, session, seconds(wide))
 }

@@ -190,7 +190,7 @@ func TestFaultsReachTheCallsOfEachPackage(t *testing.T) {
 				p.faults = []fault{faultAt(faultName("calls in "+name+" are late or refused"), 1, 6)}
 			})
 			require.Nil(t, o.Failure)
-			isReached = slices.ContainsFunc(u.World.SiteFaults(), func(f sim.SiteFault) bool {
+			isReached = slices.ContainsFunc(u.stage.World.SiteFaults(), func(f sim.SiteFault) bool {
 				return f.Injected && strings.Contains(f.Name, " at "+file)
 			})
 		}

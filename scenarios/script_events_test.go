@@ -61,7 +61,7 @@ func (s *script) runFor(d *datadriven.TestData) (string, error) {
 		return "", err
 	}
 	s.facts.looked = len(s.facts.noted)
-	s.sleep(s.env, length)
+	s.stage.sleep(s.env, length)
 	return "", nil
 }
 
@@ -83,7 +83,7 @@ func (s *script) runUntil(d *datadriven.TestData) (string, error) {
 
 // showTime shows the whole seconds so far. Use it only where they do not depend on when a heartbeat is due.
 func (s *script) showTime(*datadriven.TestData) (string, error) {
-	return "+" + s.World.Now().Truncate(time.Second).String(), nil
+	return "+" + s.stage.World.Now().Truncate(time.Second).String(), nil
 }
 
 // events shows the facts that were noted since the last events command: those that contain one of the given texts

@@ -46,7 +46,7 @@ func (s *script) submitNamed(d *datadriven.TestData) (string, error) {
 		return "", fmt.Errorf("a job has a name")
 	}
 	name := d.CmdArgs[0].Key
-	spec := s.Stage.job(name, 20, time.Second)
+	spec := s.stage.job(name, 20, time.Second)
 	if err := options(d.CmdArgs[1:], &spec, &spec.Workflows[0]); err != nil {
 		return "", err
 	}
@@ -57,7 +57,7 @@ func (s *script) submitNamed(d *datadriven.TestData) (string, error) {
 		}
 		spec.Workflows = workflows
 	}
-	session, err := s.submit(s.env, s.client, spec)
+	session, err := s.stage.submit(s.env, s.client, spec)
 	if err != nil {
 		return "", err
 	}
@@ -166,7 +166,7 @@ func (s *script) cancelJob(d *datadriven.TestData) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	answer, err := s.audit.Cancel(s.env, s.client, j.id, "the script says so")
+	answer, err := s.stage.audit.Cancel(s.env, s.client, j.id, "the script says so")
 	if err != nil {
 		return "", err
 	}
@@ -182,7 +182,7 @@ func (s *script) showStatus(d *datadriven.TestData) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	status, err := s.audit.Status(s.env, s.client, j.id)
+	status, err := s.stage.audit.Status(s.env, s.client, j.id)
 	if err != nil {
 		return "", err
 	}

@@ -17,7 +17,7 @@ import (
 // the network.
 func (s *script) node(d *datadriven.TestData) (*sim.Node, error) {
 	name := argumentText(d)
-	node := s.World.Node(name)
+	node := s.stage.World.Node(name)
 	if node == nil || name == topo.Client(0) {
 		return nil, fmt.Errorf("%s is no node that a script may disturb", name)
 	}
@@ -55,8 +55,8 @@ func (s *script) resume(d *datadriven.TestData) (string, error) {
 func (s *script) duplicate(d *datadriven.TestData) (string, error) {
 	return s.withNode(d, func(node *sim.Node) {
 		dc, other := int(node.Name()[len("w-")]-'a'), node.Name()+"-duplicate"
-		s.Host.Boot(other, func(env core.Env) { s.cluster.RunWorker(env, dc, other, node.Name()) })
-		s.World.SetPeerName(s.World.Node(other), node.Name())
+		s.stage.Host.Boot(other, func(env core.Env) { s.stage.cluster.RunWorker(env, dc, other, node.Name()) })
+		s.stage.World.SetPeerName(s.stage.World.Node(other), node.Name())
 	})
 }
 
@@ -66,7 +66,7 @@ func (s *script) partition(d *datadriven.TestData) (string, error) {
 	for _, arg := range d.CmdArgs {
 		side := strings.Split(arg.String(), ",")
 		for _, name := range side {
-			if s.World.Node(name) == nil {
+			if s.stage.World.Node(name) == nil {
 				return "", fmt.Errorf("there is no node %s", name)
 			}
 		}
@@ -75,13 +75,13 @@ func (s *script) partition(d *datadriven.TestData) (string, error) {
 	if len(sides) != 2 {
 		return "", fmt.Errorf("a partition has two sides")
 	}
-	s.World.Partition(sides[0], sides[1])
+	s.stage.World.Partition(sides[0], sides[1])
 	s.partitioned = true
 	return "", nil
 }
 
 func (s *script) heal(*datadriven.TestData) (string, error) {
-	s.World.Heal()
+	s.stage.World.Heal()
 	s.partitioned = false
 	return "", nil
 }
@@ -94,7 +94,7 @@ func (s *script) setPressure(d *datadriven.TestData) (string, error) {
 	}
 	name, level, _ := strings.Cut(argumentText(d), " ")
 	fill, known := fills[level]
-	isManager := slices.ContainsFunc(s.World.Nodes(), func(n *sim.Node) bool {
+	isManager := slices.ContainsFunc(s.stage.World.Nodes(), func(n *sim.Node) bool {
 		return n.Name() == name && strings.HasPrefix(name, "m-")
 	})
 	if !known || !isManager {

@@ -69,7 +69,7 @@ func TestScriptIsCheckedByTheInvariants(t *testing.T) {
 // script is a running script. Its commands run in a task of the client's node c1, one after another; between two
 // commands the World stands still.
 type script struct {
-	*Stage
+	stage       *Stage
 	env         core.Env
 	client      *client.Client
 	jobs        []scriptJob
@@ -182,7 +182,7 @@ func (p *play) cluster(t *testing.T, d *datadriven.TestData) string {
 
 // play is the scenario's body.
 func (p *play) play(s *script, stage *Stage) {
-	s.Stage, stage.audit.Mild = stage, s.mild
+	s.stage, stage.audit.Mild = stage, s.mild
 	stage.World.Observe(s.observe)
 	stage.Client(0, func(env core.Env, c *client.Client) {
 		s.env, s.client, s.facts.matchedSignal = env, c, env.NewSignal()
@@ -191,7 +191,7 @@ func (p *play) play(s *script, stage *Stage) {
 			p.answers <- s.run(p.verbs[d.Cmd], d)
 			s.disturb()
 		}
-		s.audit.Disturbed = min(s.audit.Disturbed, s.World.Now())
+		s.stage.audit.Disturbed = min(s.stage.audit.Disturbed, s.stage.World.Now())
 	})
 }
 
@@ -214,13 +214,13 @@ func (s *script) run(do verb, d *datadriven.TestData) string {
 // that time.
 func (s *script) disturb() {
 	disturbed := s.partitioned
-	for _, node := range s.World.Nodes() {
+	for _, node := range s.stage.World.Nodes() {
 		disturbed = disturbed || !node.Up() || node.Paused()
 	}
 	if disturbed {
-		s.audit.Disturbed = muchLater
-	} else if s.audit.Disturbed == muchLater {
-		s.audit.Disturbed = s.World.Now()
+		s.stage.audit.Disturbed = muchLater
+	} else if s.stage.audit.Disturbed == muchLater {
+		s.stage.audit.Disturbed = s.stage.World.Now()
 	}
 }
 

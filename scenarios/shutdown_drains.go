@@ -99,7 +99,7 @@ func clientDrains() *Scenario {
 		needsDetails: fineWindows, // every run must have short windows
 		Body: func(s *Stage) {
 			s.audit.Mild = true
-			l := &leavingClient{Stage: s, name: topo.Client(1)}
+			l := &leavingClient{stage: s, name: topo.Client(1)}
 			s.watch(l.observe)
 			s.Client(0, l.play)
 		},
@@ -108,7 +108,7 @@ func clientDrains() *Scenario {
 
 // leavingClient is the second client of clientDrains. It follows the job with two subscriptions.
 type leavingClient struct {
-	*Stage
+	stage   *Stage
 	name    string
 	arrived uint64    // the number of the last push that the client has received
 	handed  [2]uint64 // the number of the last push that each subscription has taken
@@ -117,38 +117,38 @@ type leavingClient struct {
 
 // play runs on the first client: it submits the job, boots the second client, and shuts that client down.
 func (l *leavingClient) play(env core.Env, c *client.Client) {
-	session := l.mustSubmit(env, c, l.job("j", 10, 2*time.Second))
-	l.Host.Boot(l.name, func(env core.Env) { l.follow(env, session.Job()) })
-	l.sleep(env, seconds(check.Draw(l.Run, "it leaves after", 1, 0.002, 0.01, 0.51, 1.95, 2.5, 12)))
-	node := l.World.Node(l.name)
+	session := l.stage.mustSubmit(env, c, l.stage.job("j", 10, 2*time.Second))
+	l.stage.Host.Boot(l.name, func(env core.Env) { l.follow(env, session.Job()) })
+	l.stage.sleep(env, seconds(check.Draw(l.stage.Run, "it leaves after", 1, 0.002, 0.01, 0.51, 1.95, 2.5, 12)))
+	node := l.stage.World.Node(l.name)
 	node.Stop()
 	for l.lags() {
 		if !slices.Contains(node.Tasks(), "client") {
-			l.Run.Unreachable(drained, "Run of %s has returned before its callbacks", l.name)
+			l.stage.Run.Unreachable(drained, "Run of %s has returned before its callbacks", l.name)
 		}
-		l.sleep(env, 100*time.Millisecond)
+		l.stage.sleep(env, 100*time.Millisecond)
 	}
-	l.awaitExit(env, node, time.Second)
-	l.await(env, session, maxJobWait)
+	l.stage.awaitExit(env, node, time.Second)
+	l.stage.await(env, session, maxJobWait)
 }
 
 // follow runs on the second client: it subscribes to the job with slow callbacks, and waits for the job's end.
 func (l *leavingClient) follow(env core.Env, job string) {
-	c, err := l.cluster.NewClient(env, l.name, 0)
+	c, err := l.stage.cluster.NewClient(env, l.name, 0)
 	if err != nil {
-		l.Run.Fatalf("%s: %v", l.name, err)
+		l.stage.Run.Fatalf("%s: %v", l.name, err)
 	}
 	ctx := context.WithoutCancel(env.Context())
 	session := c.FollowWith(protocol.Submitted{Job: job}, func(session *client.Session) {
 		for i := range l.handed {
-			lag := seconds(check.Draw(l.Run, "callback "+oneBased(i)+" takes", 0.6, 0, 0.1))
+			lag := seconds(check.Draw(l.stage.Run, "callback "+oneBased(i)+" takes", 0.6, 0, 0.1))
 			_, _ = session.Subscribe(strconv.Itoa(i), client.Callbacks{ // Subscribe fails if the client has shut down.
 				Windows: func([]stats.Window) { _ = env.Sleep(ctx, lag) },
 			})
 		}
 	})
 	if _, err := session.Wait(ctx); err != nil && !errors.Is(err, client.ErrStopped) {
-		l.Run.Unreachable(drained, "the wait of %s ends with %v", l.name, err)
+		l.stage.Run.Unreachable(drained, "the wait of %s ends with %v", l.name, err)
 	}
 }
 
@@ -170,7 +170,8 @@ func (l *leavingClient) observe(o sim.Observation) {
 		l.calling--
 	case fact.Leaving:
 		if f.Waits == "" && l.lags() {
-			l.Run.Unreachable(drained, "%s leaves after push %d; its subscriptions are at %d, and %d callbacks run",
+			l.stage.Run.Unreachable(drained,
+				"%s leaves after push %d; its subscriptions are at %d, and %d callbacks run",
 				l.name, l.arrived, l.handed, l.calling)
 		}
 	}

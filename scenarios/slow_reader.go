@@ -15,7 +15,7 @@ import (
 // the pushes that were dropped. Pushes and gaps together must still give it all counts, the latest state and the latest
 // results.
 type slowReader struct {
-	*Stage
+	stage     *Stage
 	env       core.Env
 	session   *client.Session
 	windows   map[int64]protocol.WindowCounts // by the number of the window
@@ -30,7 +30,7 @@ const readerDelay = time.Second
 // readSlowly subscribes a slowReader to a session that has received nothing yet.
 func (s *Stage) readSlowly(env core.Env, session *client.Session) *slowReader {
 	r := &slowReader{
-		Stage: s, env: env, session: session,
+		stage: s, env: env, session: session,
 		windows: map[int64]protocol.WindowCounts{}, revisions: map[string]uint64{},
 	}
 	s.subscribe(session, "slow", client.Callbacks{
@@ -74,11 +74,11 @@ func (r *slowReader) check() {
 		windows[w.K] = w
 	}
 	if r.state != books.Status.State || !maps.Equal(r.revisions, revisions) {
-		r.Run.Errorf("a slow callback got the state %v and the results %v of job %s, its session %v and %v",
+		r.stage.Run.Errorf("a slow callback got the state %v and the results %v of job %s, its session %v and %v",
 			r.state, r.revisions, r.session.Job(), books.Status.State, revisions)
 	}
 	if !r.forgets && !maps.Equal(r.windows, windows) {
-		r.Run.Errorf("a slow callback got the counts of %d windows of job %s, which are not its session's %d",
+		r.stage.Run.Errorf("a slow callback got the counts of %d windows of job %s, which are not its session's %d",
 			len(r.windows), r.session.Job(), len(windows))
 	}
 }

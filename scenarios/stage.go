@@ -9,6 +9,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/client"
+	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -84,7 +85,7 @@ func (s *Stage) configure() {
 		Cores: shape.Cores, Disk: shape.Disk != nil, Certificates: shape.Certificates,
 	}
 	if shape.Gate != nil {
-		shape.Gate(&s.audit.Gate)
+		shape.Gate((*gate.Config)(&s.audit.Gate))
 	}
 	s.audit.GatesHaveDisks = shape.folders != harness.GateFolders{}
 	s.cluster = &harness.Cluster{

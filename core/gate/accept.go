@@ -97,7 +97,7 @@ func (t *term) accept(in *protocol.Submit, spec protocol.JobSpec, client string)
 	if err := t.setDatacenters(&spec, &rights); err != nil {
 		return nil, false, err
 	}
-	if err := rights.check(&spec); err != nil {
+	if err := checkRights(&rights, &spec); err != nil {
 		return nil, false, err
 	}
 	if err := t.checkBudget(&rights, spec); err != nil {
@@ -154,7 +154,7 @@ func (t *term) setDatacenters(spec *protocol.JobSpec, rights *Rights) error {
 		}
 	}
 	registered := t.members.names(now)
-	spec.Datacenters = slices.DeleteFunc(registered, func(name string) bool { return !rights.mayUse(name) })
+	spec.Datacenters = slices.DeleteFunc(registered, func(name string) bool { return !mayUse(rights, name) })
 	if len(spec.Datacenters) == 0 {
 		return rpc.Errorf(rpc.Busy, "no datacenter has registered yet")
 	}

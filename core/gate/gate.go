@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/role"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 )
 
 // Gate is a running gate. New returns a gate that listens; Run serves until the node stops.
@@ -30,8 +31,10 @@ type Gate struct {
 
 // New opens the gate's endpoint and registers its handlers.
 func New(env core.Env, config Config) (*Gate, error) {
-	config.Memory, config.ActiveJobs = cmp.Or(config.Memory, defaultMemory), cmp.Or(config.ActiveJobs, defaultActive)
-	config.Lease, config.QueueWait = cmp.Or(config.Lease, defaultLease), cmp.Or(config.QueueWait, defaultWait)
+	config.Memory = cmp.Or(config.Memory, gateconfig.DefaultMemory)
+	config.ActiveJobs = cmp.Or(config.ActiveJobs, gateconfig.DefaultActive)
+	config.Lease = cmp.Or(config.Lease, gateconfig.DefaultLease)
+	config.QueueWait = cmp.Or(config.QueueWait, gateconfig.DefaultWait)
 	if err := config.Validate(); err != nil {
 		return nil, err
 	}

@@ -8,15 +8,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// Results keeps what jobs have measured for longer than the gate keeps the jobs. Any goroutine may call it, and it may
-// read files.
-type Results interface {
-	// List returns what is kept, the newest first.
-	List() ([]protocol.KeptResult, error)
-	// Read returns the file results.json of a job, and its row in the list. ok is false if there is none.
-	Read(job string) (file []byte, kept protocol.KeptResult, ok bool)
-}
-
 // maxKeptPart is the maximum number of bytes of a results file in one response.
 const maxKeptPart = core.DefaultMessageLimit / 4
 

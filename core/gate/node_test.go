@@ -15,11 +15,14 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
+
+const defaultLease, defaultMemory = gateconfig.DefaultLease, gateconfig.DefaultMemory
 
 // fewSeeds sets a small number of seeds. That is enough here, because the gate's tasks have little logic, and package
 // scenarios tests the protocol.

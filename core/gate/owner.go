@@ -5,15 +5,6 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// Sharing is what clients may do with jobs that other clients have submitted. Each level includes the lower levels.
-type Sharing uint8
-
-const (
-	ShareNothing Sharing = iota // clients can neither see nor cancel other clients' jobs
-	ShareLook                   // clients can follow such jobs, and see their status
-	ShareCancel                 // clients can cancel such jobs, and change their load
-)
-
 // ownerOf returns the name to which a job of this peer belongs; without certificates it is empty.
 func ownerOf(peer *core.Peer) string {
 	if peer == nil {

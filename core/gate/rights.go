@@ -9,38 +9,9 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 )
 
-// Policy says what clients may do. Any task may call it, and it must not wait.
-//
-// A job stays with the group for which it was submitted. A policy in which clients can move to another group should
-// also have the method GroupRights(group string) (rights Rights, known bool), which gives the budget for a change of
-// such a job's rate. Without it, the present rights of the job's client apply.
-type Policy interface {
-	Rights(client string) Rights
-}
-
 // groupPolicy has the optional method of a Policy.
 type groupPolicy interface {
 	GroupRights(group string) (rights Rights, known bool)
-}
-
-// Rights are what a client may do in a cluster with certificates.
-type Rights struct {
-	// Group names the client's group. The client sees and cancels all jobs of the group, and shares a budget and turns
-	// in the queue with the other members.
-	Group string
-	// All is true for operators, who see and cancel all jobs.
-	All bool
-	// MaxPriority is the highest priority that the client's jobs may have: 0 to protocol.MaxPriority.
-	MaxPriority uint32
-	// Jobs and Rate are the budget of the group: the number of its jobs that have not ended, and the requests or
-	// iterations a second that these jobs plan. 0: no bound.
-	Jobs, Rate uint32
-	// Datacenters lists the datacenters that the client's jobs may name, and is the default for jobs that name none;
-	// nil: all.
-	Datacenters []string
-	// Check may refuse a job for a reason that the other fields do not cover; nil allows every job. It may also change
-	// the job to add restrictions, and the job then runs with these changes.
-	Check func(*protocol.JobSpec) error
 }
 
 // rightsOf returns the rights of a client. Without a policy, each client is a group of its own. The client's name is
@@ -62,18 +33,18 @@ func (c *Config) rightsOfJob(o owner) Rights {
 	return c.rightsOf(o.client)
 }
 
-func (r *Rights) mayUse(datacenter string) bool {
+func mayUse(r *Rights, datacenter string) bool {
 	return r.Datacenters == nil || slices.Contains(r.Datacenters, datacenter)
 }
 
-// check returns why a client with these rights may not submit a job at all.
-func (r *Rights) check(spec *protocol.JobSpec) error {
+// checkRights returns why a client with these rights may not submit a job at all.
+func checkRights(r *Rights, spec *protocol.JobSpec) error {
 	if spec.Priority > r.MaxPriority {
 		return rpc.Errorf(rpc.NotPermitted, "the job has priority %d, and %s may have at most %d", spec.Priority,
 			r.Group, r.MaxPriority)
 	}
 	for _, datacenter := range spec.Datacenters {
-		if !r.mayUse(datacenter) {
+		if !mayUse(r, datacenter) {
 			return rpc.Errorf(rpc.NotPermitted, "%s may not use datacenter %s, only %s", r.Group, datacenter,
 				strings.Join(r.Datacenters, ", "))
 		}

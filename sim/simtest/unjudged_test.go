@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/simlib/natives"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/check/model"
@@ -20,6 +21,9 @@ import (
 // have to try every order of 60 appends, because none of them wrote the value that was read.
 func endless(r *check.Run) {
 	r.World(sim.Config{}).Run()
+	if natives.Probed != nil { // A probe has no real clock, so it would try millions of orders for each seed.
+		return
+	}
 	h := r.NewHistory()
 	for i := range 60 {
 		h.Call(i, model.Append[int]{Value: i})

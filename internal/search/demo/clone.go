@@ -87,7 +87,10 @@ func (c Clone) build(ctx context.Context, overlay, folder, name string, flags ..
 		p.path += ".exe"
 	}
 	// Without debug information, linking takes half the time.
-	args := append([]string{"build", "-ldflags=-w", "-buildvcs=false", "-overlay=" + overlay, "-o", p.path}, flags...)
+	args := []string{"build", "-ldflags=-w", "-buildvcs=false", "-overlay=" + overlay, "-o", p.path}
+	// No other build shares the packages that import a mutant. The largest has only scripts, which run briefly.
+	args = append(args, "-gcflags=./scenarios=-dwarf=false -N -l")
+	args = append(args, flags...)
 	command := exec.CommandContext(ctx, "go", append(args, "./"+playerFolder)...)
 	command.Dir = c.root
 	command.Env = append(command.Environ(), "GOTMPDIR="+folder) // an interrupted build leaves temporary files

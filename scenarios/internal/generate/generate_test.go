@@ -8,10 +8,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/jobspec"
 	"github.com/windtunnel/windtunnel/core/load/rows"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/choice"
@@ -38,7 +38,7 @@ func TestEveryFieldIsDrawn(t *testing.T) {
 		drawn[field] = true
 	}
 	for _, field := range slices.Concat(fields(reflect.TypeFor[protocol.JobSpec](), nil),
-		fields(reflect.TypeFor[gate.Rights](), nil)) {
+		fields(reflect.TypeFor[gateconfig.Rights](), nil)) {
 		assert.True(t, drawn[field], "%s is never drawn", field)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
@@ -18,7 +18,7 @@ type Policy struct {
 	// Moved puts the second client into the other team.
 	Moved bool
 
-	teams    [2]gate.Rights
+	teams    [2]gateconfig.Rights
 	operator bool // whether the third client is an operator
 }
 
@@ -38,7 +38,9 @@ func NewPolicy(r *check.Run) *Policy {
 }
 
 // OpenPolicy returns a Policy whose teams have no limits.
-func OpenPolicy() *Policy { return &Policy{teams: [2]gate.Rights{{Group: "red"}, {Group: "blue"}}} }
+func OpenPolicy() *Policy {
+	return &Policy{teams: [2]gateconfig.Rights{{Group: "red"}, {Group: "blue"}}}
+}
 
 // Budget draws the number of jobs and the rate that a client or team may have.
 func Budget(r *check.Run, of string) (jobs, rate uint32) {
@@ -58,9 +60,9 @@ func restrict(spec *protocol.JobSpec) error {
 }
 
 // Rights implements gate.Policy.
-func (p *Policy) Rights(client string) gate.Rights {
+func (p *Policy) Rights(client string) gateconfig.Rights {
 	if client == topo.Prober {
-		return gate.Rights{Group: client}
+		return gateconfig.Rights{Group: client}
 	}
 	if client == topo.Client(0) || client == topo.Client(1) && !p.Moved {
 		return p.teams[0]
@@ -71,8 +73,8 @@ func (p *Policy) Rights(client string) gate.Rights {
 }
 
 // GroupRights returns the rights of a team. It is the optional method of a gate.Policy.
-func (p *Policy) GroupRights(group string) (rights gate.Rights, known bool) {
-	i := slices.IndexFunc(p.teams[:], func(r gate.Rights) bool { return r.Group == group })
+func (p *Policy) GroupRights(group string) (rights gateconfig.Rights, known bool) {
+	i := slices.IndexFunc(p.teams[:], func(r gateconfig.Rights) bool { return r.Group == group })
 	return p.teams[max(i, 0)], i >= 0
 }
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/fact"
-	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -53,7 +53,7 @@ type arrival struct {
 func newCallbackIsolation(a *Audit) check.Invariant {
 	c := &callbackIsolation{
 		timing: a.timing(),
-		bound:  withClockDrift(min(a.Gate.PushInterval, gate.DefaultConfig().PushInterval)) + 100*time.Millisecond,
+		bound:  withClockDrift(min(a.Gate.PushInterval, gateconfig.Default().PushInterval)) + 100*time.Millisecond,
 		tasks:  map[taskKey]*delivery{}, lanes: map[string]*delivery{},
 	}
 	if a.World != nil && !a.WithoutCauses {

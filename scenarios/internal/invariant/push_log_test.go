@@ -7,7 +7,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
-	"github.com/windtunnel/windtunnel/core/gate"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
@@ -107,7 +107,7 @@ func TestTheModelKeepsAsManyPushesAsTheGate(t *testing.T) {
 			short := false
 			s.World.AddNode(topo.Gate, func(env core.Env) { short = env.Rare("gate/short-push-log") })
 			require.Nil(r, s.World.Run())
-			want := uint64(gate.DefaultConfig().ReplayLog)
+			want := uint64(gateconfig.Default().ReplayLog)
 			if short {
 				want = 16
 			}

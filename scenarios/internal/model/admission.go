@@ -8,43 +8,43 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 )
 
 // rightsOf returns what a client may do now. The scenario gives the same policy to the gate and to the model. A client
 // belongs to a team (Rights.Group). A call has changedTeam set if its client has changed teams since the call began;
 // the rights that applied are then uncertain, so this file does not judge it.
-func (m *Model) rightsOf(client string) gate.Rights {
+func (m *Model) rightsOf(client string) gateconfig.Rights {
 	switch {
 	case !m.shape.Certificates:
-		return gate.Rights{MaxPriority: highestPriority, Jobs: uint32(m.gate.ActiveJobs)}
+		return gateconfig.Rights{MaxPriority: highestPriority, Jobs: uint32(m.gate.ActiveJobs)}
 	case m.gate.Policy != nil:
 		return m.gate.Policy.Rights(client)
 	}
-	return gate.Rights{
+	return gateconfig.Rights{
 		Group: client, MaxPriority: highestPriority, Jobs: m.gate.ClientJobs, Rate: m.gate.ClientRate,
 	}
 }
 
 // mayUse reports whether the client of a call may do something with a job. needed is the least gate.Config.SharedJobs
 // at which clients may do that with the jobs of others.
-func (m *Model) mayUse(c *call, j *job, needed gate.Sharing) bool {
+func (m *Model) mayUse(c *call, j *job, needed gateconfig.Sharing) bool {
 	return m.mayAccess(c, j.submitted.by.name, j.submitted.rights.Group, needed)
 }
 
 // mayAccess is like mayUse, for a job of the given owner and team. Operators (Rights.All) may use every job.
-func (m *Model) mayAccess(c *call, owner, team string, needed gate.Sharing) bool {
+func (m *Model) mayAccess(c *call, owner, team string, needed gateconfig.Sharing) bool {
 	return !m.shape.Certificates || c.by.name == owner || m.gate.SharedJobs >= needed || c.rights.All ||
 		m.gate.Policy != nil && c.rights.Group == team
 }
 
 // checkAccess requires that a client can see, cancel and change a job if and only if it has the right to.
 func (j *job) checkAccess() (err error) {
-	check := func(what string, c *call, needed gate.Sharing, succeeded, refused bool) {
+	check := func(what string, c *call, needed gateconfig.Sharing, succeeded, refused bool) {
 		if may := j.model.mayUse(c, j, needed); !c.changedTeam && !j.submitted.changedTeam &&
 			(succeeded && !may || refused && may) {
 			// endEvent is the simulator's step in which the call ended.
@@ -55,19 +55,19 @@ func (j *job) checkAccess() (err error) {
 		}
 	}
 	for _, q := range j.queries {
-		check("query", &q.call, gate.ShareLook, q.err == nil, errors.Is(q.err, rpc.NotPermitted))
+		check("query", &q.call, gateconfig.ShareLook, q.err == nil, errors.Is(q.err, rpc.NotPermitted))
 	}
 	for _, c := range j.cancels {
-		check("cancel", &c.call, gate.ShareCancel, c.err == nil, errors.Is(c.err, rpc.NotPermitted))
+		check("cancel", &c.call, gateconfig.ShareCancel, c.err == nil, errors.Is(c.err, rpc.NotPermitted))
 	}
 	for _, c := range j.changes {
 		// checkChange judges the refusal of a new rate.
 		refused := errors.Is(c.err, rpc.NotPermitted) && c.request.Action != load.SetRate
-		check("change", &c.call, gate.ShareCancel, c.err == nil, refused)
+		check("change", &c.call, gateconfig.ShareCancel, c.err == nil, refused)
 	}
 	for _, f := range j.followers {
 		f.changedTeam = j.model.rightsOf(f.by.name).Group != f.rights.Group
-		check("session", &f.call, gate.ShareLook, len(f.statuses) > 0, false)
+		check("session", &f.call, gateconfig.ShareLook, len(f.statuses) > 0, false)
 	}
 	return err
 }
@@ -113,8 +113,8 @@ func (m *Model) checkSubmission(s *submission) error {
 	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, core.ErrIndefinite) &&
 		s.began > m.faults.lastManagerJoin && m.faults.netElapsed(s.began, s.ended) > maxLag:
 		return fmt.Errorf("nothing has failed, and it gets no response: %w", s.err)
-	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gate.DefaultConfig().Jobs &&
-		(!m.shape.Certificates || m.gate.ActiveJobs == gate.DefaultConfig().ActiveJobs):
+	case m.faults.isUndisturbed(&s.call) && errors.Is(s.err, rpc.Busy) && m.gate.Jobs == gateconfig.Default().Jobs &&
+		(!m.shape.Certificates || m.gate.ActiveJobs == gateconfig.Default().ActiveJobs):
 		lastTry := call{began: m.faults.before(s.ended, maxLag), ended: s.ended}
 		if !m.mayExceed(&lastTry, &s.rights, nil, highestRate(&s.spec, nil), 1) {
 			return fmt.Errorf("it is within its budget, and is refused: %w", s.err)
@@ -176,7 +176,7 @@ const rounding = 1e-6
 
 // checkBudget requires that the rate and the number of new jobs that the gate granted in a call were within the team's
 // budget, together with the team's other jobs that certainly had not ended.
-func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64, jobs uint32) error {
+func (m *Model) checkBudget(c *call, r *gateconfig.Rights, granted *job, rate float64, jobs uint32) error {
 	for _, j := range m.knownJobs() {
 		ends, _ := j.endBounds()
 		if j != granted && !j.submitted.changedTeam && j.submitted.rights.Group == r.Group &&
@@ -195,7 +195,7 @@ func (m *Model) checkBudget(c *call, r *gate.Rights, granted *job, rate float64,
 // mayExceed reports whether a refused call may have exceeded the team's budget. Unlike checkBudget, it counts every
 // other job that may have been active during the call. A job keeps its part of the budget until its end is stored,
 // which is before any client learns of that end.
-func (m *Model) mayExceed(c *call, r *gate.Rights, refused *job, rate float64, jobs uint32) bool {
+func (m *Model) mayExceed(c *call, r *gateconfig.Rights, refused *job, rate float64, jobs uint32) bool {
 	for _, j := range m.knownJobs() {
 		_, ended := j.endBounds()
 		mayCount := c.began <= ended || c.began <= j.finalStatus().at && m.faults.netElapsed(ended, c.began) <= maxLag

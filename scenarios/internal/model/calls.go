@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 )
 
 // user is a client's process.
@@ -27,8 +27,8 @@ func (m *Model) RecordClient(c *client.Client, node string, config *client.Confi
 // call is one call of a client, with its retries. It is recorded when it begins.
 type call struct {
 	by           *user
-	rights       gate.Rights // the client's rights when the call began
-	changedTeam  bool        // the client has changed its team since the call began
+	rights       gateconfig.Rights // the client's rights when the call began
+	changedTeam  bool              // the client has changed its team since the call began
 	began, ended time.Duration
 	endEvent     event // the node and the simulator's step at which the call ended
 	err          error

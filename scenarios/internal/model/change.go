@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/load"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 )
 
 // confirmedChanges returns the changes of a job (a new rate, a pause or a resume) that the gate had confirmed before a
@@ -198,7 +198,7 @@ func (j *job) isSteady(w *protocol.WorkflowSpec, c *change) bool {
 func (j *job) checkRefusedChange(c *change) error {
 	targets, before := j.targets(&c.request), j.confirmedChanges(c.began)
 	if !j.faults.isUndisturbed(&c.call) || c.changedTeam || j.submitted.changedTeam ||
-		!j.model.mayUse(&c.call, j, gate.ShareCancel) {
+		!j.model.mayUse(&c.call, j, gateconfig.ShareCancel) {
 		return nil
 	}
 	if errors.Is(c.err, rpc.NotPermitted) {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/client"
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
 )
 
 // listing is a client's call that lists jobs, with the response. The model checks the response after the run.
@@ -69,7 +69,7 @@ func (m *Model) checkList(l *listing) error {
 // checkListed compares the job's entry in a list with what the model knows of the job. listed.Place is the job's
 // position in the queue.
 func (j *job) checkListed(l *listing, listed *protocol.ListedJob) error {
-	if !j.submitted.changedTeam && !j.model.mayUse(&l.call, j, gate.ShareLook) {
+	if !j.submitted.changedTeam && !j.model.mayUse(&l.call, j, gateconfig.ShareLook) {
 		return fmt.Errorf("it belongs to %s", j.submitted.by.name)
 	}
 	received, owner := sum(j.attempts).InRequests().Counts, ""
@@ -144,7 +144,7 @@ func (m *Model) checkListedAll(l *listing) error {
 	certain, possible := 0, 0
 	for _, j := range m.knownJobs() {
 		from, until := j.endBounds()
-		if j.submitted.began > l.ended || !j.submitted.changedTeam && !m.mayUse(&l.call, j, gate.ShareLook) {
+		if j.submitted.began > l.ended || !j.submitted.changedTeam && !m.mayUse(&l.call, j, gateconfig.ShareLook) {
 			continue
 		}
 		if until == never || m.faults.netElapsed(until, max(until, l.began)) < m.maxRetention() {
@@ -199,7 +199,7 @@ func (m *Model) checkKept() error {
 		permitted := false
 		all, _ := m.gate.Results.List()
 		for _, r := range all {
-			may := m.mayAccess(&k.call, r.Owner, r.Team, gate.ShareLook)
+			may := m.mayAccess(&k.call, r.Owner, r.Team, gateconfig.ShareLook)
 			permitted = permitted || may && r.Job == k.job
 			switch {
 			case !may || cmp.Or(k.request.Name, r.Name) != r.Name:

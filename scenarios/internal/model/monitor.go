@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 
-	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/core/manager"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/role"
@@ -14,12 +12,41 @@ import (
 	"github.com/windtunnel/windtunnel/core/worker"
 )
 
+// GateView is what a gate shows its operator.
+type GateView struct {
+	NotReady error
+	Jobs     []JobView
+	// Datacenters may let other tasks run, so it is called after Jobs is recorded.
+	Datacenters func() (all []DatacenterView, standsBy string)
+}
+
+// Ready implements Shown.
+func (g GateView) Ready() error { return g.NotReady }
+
+// JobView is a job in a GateView.
+type JobView struct {
+	Status    *protocol.JobStatus
+	Totals    stats.Counts // of all its workflows
+	HasEnded  bool         // it is among the jobs that have ended
+	EndedLike uint64       // the number of jobs that have ended in its state
+}
+
+// DatacenterView is a datacenter in a GateView.
+type DatacenterView struct {
+	Name        string
+	Cores, Free uint32
+	Leaving     bool
+}
+
+// Shown is what Monitor looks at: a GateView, a manager or a worker.
+type Shown interface{ Ready() error }
+
 // Monitor compares what a node shows its operator, in metrics and on its page, with what has happened. It is for a
 // cluster without faults. A task of that node must call it.
-func (m *Model) Monitor(node string, r interface{ Run() error }) {
+func (m *Model) Monitor(node string, r Shown) {
 	var err, unregistered error // unregistered counts only after the managers have had time to register
 	switch r := r.(type) {
-	case *gate.Gate:
+	case GateView:
 		err, unregistered = cmp.Or(r.Ready(), m.monitorJobs(r, node)), m.monitorDatacenters(r)
 	case *manager.Manager:
 		all, free := r.Cores()
@@ -47,24 +74,18 @@ func counted(counters []role.Counter, name string) (n uint64) {
 }
 
 // monitorJobs checks the jobs of a gate. Their statuses are judged at the end, like the statuses that clients receive.
-func (m *Model) monitorJobs(g *gate.Gate, node string) error {
-	ended := g.EndedJobs()
-	for _, report := range g.Jobs(math.MaxInt) {
-		var totals stats.Counts
-		for i := range report.Totals {
-			totals, _ = totals.Add(report.Totals[i].Tally.Counts)
-		}
-		id := report.Status.Job
+func (m *Model) monitorJobs(g GateView, node string) error {
+	for _, report := range g.Jobs {
+		id, totals := report.Status.Job, report.Totals
 		var err error
 		m.locked(func() {
 			j := m.job(id)
 			j.reports = append(j.reports,
-				clientReceipt[*protocol.JobStatus]{&report.Status, m.faults.now(), m.eventNow(node)})
+				clientReceipt[*protocol.JobStatus]{report.Status, m.faults.now(), m.eventNow(node)})
 			err = cmp.Or(atMost("it", report.Status.Totals, totals), atMost("it", totals, sum(j.attempts).Counts))
 		})
-		if slices.ContainsFunc(ended, func(e gate.EndedJob) bool { return e.ID == id }) {
-			err = cmp.Or(err, checkRange("the number of jobs that ended like it", g.Ended()[report.Status.State], 1,
-				math.MaxUint64))
+		if report.HasEnded {
+			err = cmp.Or(err, checkRange("the number of jobs that ended like it", report.EndedLike, 1, math.MaxUint64))
 		}
 		if err != nil {
 			return wrap("job "+id, err)
@@ -73,15 +94,16 @@ func (m *Model) monitorJobs(g *gate.Gate, node string) error {
 	return nil
 }
 
-func (m *Model) monitorDatacenters(g *gate.Gate) error {
+func (m *Model) monitorDatacenters(g GateView) error {
 	var names []string
-	for _, d := range g.Datacenters() {
+	all, standsBy := g.Datacenters()
+	for _, d := range all {
 		names = append(names, d.Name)
 		if d.Cores != m.cores() || d.Free > d.Cores || d.Leaving {
 			return fmt.Errorf("it has the datacenter %+v, which has %d cores and stays", d, m.cores())
 		}
 	}
-	return cmp.Or(sameList("the list of datacenters", names, m.datacenters()), equal("who leads", g.StandsBy(), ""))
+	return cmp.Or(sameList("the list of datacenters", names, m.datacenters()), equal("who leads", standsBy, ""))
 }
 
 // monitorRequests requires that a worker counts all requests of its attempts that ended a while ago, and no more than

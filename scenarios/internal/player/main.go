@@ -31,7 +31,7 @@ import (
 const (
 	baseSeed      = 1
 	maxRuns       = 1000 // runs of a search; the same limit as for any mutant
-	maxShrinkRuns = 2000 // the mutant F4 of the demo needs the most runs, about half of this limit
+	maxShrinkRuns = 1000 // the mutant F4 of the demo needs the most runs: it loses its last choice after about 800
 	// maxRaceShrinkRuns applies under the race detector, where a run is slow. Little shrinking is needed there, because
 	// the report of a data race already names its lines.
 	maxRaceShrinkRuns = 50

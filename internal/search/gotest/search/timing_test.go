@@ -14,6 +14,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/search/engine"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
@@ -43,7 +44,8 @@ func (s timedSuite) Start(_ context.Context, t run.Test, p overlay.Run, _ run.Op
 // search searches Test0, Test1 and so on, on one core. The lists in took are concatenated, and give the duration of one
 // run of each test. search also returns the progress output.
 func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Duration) (e *Session, progress string) {
-	p, printed := gotest.Package{Path: "example.com/a", Folder: t.TempDir()}, &strings.Builder{}
+	p := gotest.Package{Path: "example.com/a", Folder: t.TempDir(), Secrets: redact.New()}
+	printed := &strings.Builder{}
 	s.took = map[string]time.Duration{}
 	synctest.Test(t, func(t *testing.T) {
 		e = New(t.Context(), Config{

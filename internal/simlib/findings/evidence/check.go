@@ -55,7 +55,7 @@ func checkHashes(module string, lines []settings.Line) (hashes []string) {
 		}
 		checks := []check{{tests, failing}}
 		if len(hashes) == 0 { // Only the first failing line needs its helpers; later lines are its callers.
-			checks = withHelpers(checks[0], parseHelpers(module, path.Dir(l.File), tests))
+			checks = withHelpers(checks[0], findHelpers(module, path.Dir(l.File), tests))
 		}
 		for _, c := range checks {
 			hash := sha256.Sum256([]byte(c.files.describe(c.statement)))
@@ -75,16 +75,22 @@ type check struct {
 // withHelpers returns first, which is a check in a test file, and the checks in the helper functions that first calls
 // directly or through other checks. others are further files in which helpers are looked up. These files also contain
 // the code under test, so a function there is a helper only if hasTest is true for it.
-func withHelpers(first check, others []testSyntax) []check {
+func withHelpers(first check, others []helperFiles) []check {
 	checks, visited := []check{first}, map[string]bool{}
 	for i := 0; i < len(checks); i++ {
 		function, _ := callOf(checks[i].node())
 		name := function[strings.LastIndex(function, ".")+1:]
-		if visited[name] {
+		if name == "" || visited[name] {
 			continue
 		}
 		visited[name] = true
-		for at, files := range append([]testSyntax{first.files}, others...) {
+		candidates := []testSyntax{first.files}
+		for _, files := range others {
+			if files.mentions(name) {
+				candidates = append(candidates, files.parse())
+			}
+		}
+		for at, files := range candidates {
 			for _, s := range files.statements {
 				helper, ok := s[0].(*ast.FuncDecl)
 				if ok && helper.Name.Name == name && canFailTest(s.node()) && (at == 0 || files.hasTest(helper)) {

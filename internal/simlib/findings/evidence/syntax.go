@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"bytes"
 	"cmp"
 	"go/ast"
 	"go/parser"
@@ -12,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/settings"
 )
@@ -29,11 +31,28 @@ type statement []ast.Node
 
 func (s statement) node() ast.Node { return s[len(s)-1] }
 
-func parseTests(module, folder string) testSyntax { return parseFiles(module, folder, true) }
+func parseTests(module, folder string) testSyntax { return parseFiles(module, folder, true, 0) }
 
-// parseHelpers parses the Go files other than tests in the tests' folder, and in each package of the module that the
-// tests or these files import, directly or not.
-func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
+// helperFiles has the Go files other than tests of one folder. Only their imports are parsed at once: a large module
+// takes a second to parse, and few of its packages have a helper.
+type helperFiles struct {
+	testSyntax                   // without statements
+	parse      func() testSyntax // with them
+}
+
+// mentions reports whether the files may declare a function with this name.
+func (h helperFiles) mentions(name string) bool {
+	for _, source := range h.sources { //simvet:allow order: any file will do
+		if bytes.Contains(source, []byte(name+"(")) || bytes.Contains(source, []byte(name+"[")) {
+			return true
+		}
+	}
+	return false
+}
+
+// findHelpers returns the files in the tests' folder, and in each package of the module that the tests or these files
+// import, directly or not.
+func findHelpers(module, folder string, tests testSyntax) (all []helperFiles) {
 	definition, _ := os.ReadFile(filepath.Join(module, "go.mod")) // If go.mod is missing, no import is followed.
 	prefix := ""
 	if name := moduleLine.FindSubmatch(definition); name != nil {
@@ -50,8 +69,10 @@ func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
 	}
 	follow(tests)
 	for i := 0; i < len(folders); i++ {
-		all = append(all, parseFiles(module, folders[i], false))
-		follow(all[i])
+		folder := folders[i]
+		parse := sync.OnceValue(func() testSyntax { return parseFiles(module, folder, false, 0) })
+		all = append(all, helperFiles{parseFiles(module, folder, false, parser.ImportsOnly), parse})
+		follow(all[i].testSyntax)
 	}
 	return all
 }
@@ -60,7 +81,7 @@ func parseHelpers(module, folder string, tests testSyntax) (all []testSyntax) {
 var moduleLine = regexp.MustCompile(`(?m)^module\s+"?([^\s"]+)`)
 
 // parseFiles parses the test files of a folder, or its other Go files. It skips files that cannot be read or parsed.
-func parseFiles(module, folder string, tests bool) testSyntax {
+func parseFiles(module, folder string, tests bool, mode parser.Mode) testSyntax {
 	t := testSyntax{positions: token.NewFileSet(), sources: map[string][]byte{}}
 	entries, _ := os.ReadDir(filepath.Join(module, filepath.FromSlash(folder)))
 	for _, entry := range entries {
@@ -72,7 +93,7 @@ func parseFiles(module, folder string, tests bool) testSyntax {
 		if err != nil {
 			continue
 		}
-		file, err := parser.ParseFile(t.positions, name, source, parser.SkipObjectResolution)
+		file, err := parser.ParseFile(t.positions, name, source, mode|parser.SkipObjectResolution)
 		if err != nil {
 			continue
 		}

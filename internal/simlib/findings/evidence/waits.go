@@ -17,7 +17,7 @@ type Snapshot map[[2]string][]string
 // SnapshotOf returns the code of the tests in a folder of a module, and of the packages of the module that they import.
 func SnapshotOf(module, folder string) Snapshot {
 	tests, s := parseTests(module, folder), Snapshot{}
-	for _, files := range append(parseHelpers(module, folder, tests), tests) {
+	for _, files := range append(findHelpers(module, folder, tests), helperFiles{testSyntax: tests}) {
 		for _, name := range slices.Sorted(maps.Keys(files.sources)) {
 			for _, l := range linesOf(name, string(files.sources[name])) {
 				key := [2]string{path.Dir(name), l.Function}
