@@ -57,7 +57,8 @@ func (s *signal) Wait(ctx context.Context, d time.Duration) error {
 		}
 		if d != core.Forever {
 			now := env{s.node}.Now()
-			if deadline = cmp.Or(deadline, now.Add(max(d, 0))); now >= deadline {
+			deadline = cmp.Or(deadline, now.Add(max(d, 0)))
+			if now >= deadline {
 				return s.unlessNotified(core.ErrElapsed)
 			}
 			s.wakeBy(deadline, now)

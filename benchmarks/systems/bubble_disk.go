@@ -5,11 +5,12 @@ import (
 	"io/fs"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/windtunnel/windtunnel/core"
 )
 
-// bubbleDisk is a disk in memory for one task at a time. It takes no time, and loses nothing.
+// bubbleDisk is a disk in memory, whose names one task at a time may change. It takes no time, and loses nothing.
 type bubbleDisk struct{ files map[string]*bubbleFile }
 
 func (d *bubbleDisk) Create(name string) (core.File, error) {
@@ -37,13 +38,18 @@ func (d *bubbleDisk) Remove(name string) error {
 func (d *bubbleDisk) Names() ([]string, error) { return slices.Sorted(maps.Keys(d.files)), nil }
 func (*bubbleDisk) Sync() error                { return nil }
 
-type bubbleFile struct{ content []byte }
+type bubbleFile struct {
+	mu      sync.Mutex // guards content against concurrent writes
+	content []byte
+}
 
 func (f *bubbleFile) ReadAt(p []byte, offset int64) (int, error) {
 	return bytes.NewReader(f.content).ReadAt(p, offset)
 }
 
 func (f *bubbleFile) WriteAt(p []byte, offset int64) (int, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	f.resize(max(len(f.content), int(offset)+len(p)))
 	return copy(f.content[offset:], p), nil
 }

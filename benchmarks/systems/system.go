@@ -32,7 +32,7 @@ type server struct {
 }
 
 // All returns the systems.
-func All() []System { return []System{bank(), raftStore()} }
+func All() []System { return []System{bank(), raftStore(), queue()} }
 
 const port = ":7000"
 

@@ -96,33 +96,39 @@ func (c *Coder) plainScalar(n int, form plainForm, v reflect.Value) {
 	switch form {
 	case formBool:
 		x := v.Bool()
-		if c.Bool(n, &x); c.decoding {
+		c.Bool(n, &x)
+		if c.decoding {
 			v.SetBool(x)
 		}
 	case formString:
 		x := v.String()
-		if c.String(n, &x); c.decoding {
+		c.String(n, &x)
+		if c.decoding {
 			v.SetString(x)
 		}
 	case formBytes:
 		x := v.Bytes()
-		if c.Bytes(n, &x); c.decoding {
+		c.Bytes(n, &x)
+		if c.decoding {
 			v.SetBytes(x)
 		}
 	case formFloat:
 		x := v.Float()
-		if c.Float64(n, &x); c.decoding {
+		c.Float64(n, &x)
+		if c.decoding {
 			v.SetFloat(x)
 		}
 	case formInt:
 		x := v.Int()
-		if c.Int64(n, &x); c.decoding {
+		c.Int64(n, &x)
+		if c.decoding {
 			v.SetInt(x)
 			isTooLarge = v.Int() != x
 		}
 	default:
 		x := v.Uint()
-		if c.Uint64(n, &x); c.decoding {
+		c.Uint64(n, &x)
+		if c.decoding {
 			v.SetUint(x)
 			isTooLarge = v.Uint() != x
 		}

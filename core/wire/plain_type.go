@@ -112,8 +112,8 @@ var formsByKind = [...]plainForm{
 func describeFields(t reflect.Type, path string, seen map[reflect.Type]*plainType) (fields []*plainType, _ error) {
 	for field := range t.Fields() {
 		if !field.IsExported() {
-			return nil, fmt.Errorf("wire: %s.%s is not exported, and would not be sent: export the field, or replace %v",
-				path, field.Name, t)
+			return nil, fmt.Errorf("wire: %s.%s is not exported, and would not be sent: export the field, or "+
+				"replace %v", path, field.Name, t)
 		}
 		p, err := describePlain(field.Type, path+"."+field.Name, seen)
 		if err != nil {

@@ -1,5 +1,8 @@
-// Package gateconfig declares the settings of a gate, which package gate exports. The checks of the scenarios import
-// only this package, so that they are not compiled again after each edit of the gate.
+// Package gateconfig declares the settings of a gate: [Config], and the [Policy] that gives each client its [Rights].
+//
+// Programs use these types by their names in package gate, which also validates and applies them. The checks of the
+// scenarios import only this package, so that they are not compiled again after each edit of the gate. It must import
+// nothing of package gate.
 package gateconfig
 
 import (

@@ -46,7 +46,7 @@ func redirectLinkedClocks() error {
 	now, nanotime := reflect.ValueOf(runtimeNow).Pointer(), reflect.ValueOf(runtimeNanotime).Pointer()
 	start := addressOf(code)
 	targets := map[int]uintptr{} // by the offset of a call
-	for at := 0; at+callSize <= len(code); at += callAlignment {
+	for at := 0; at+callSize <= len(code); at += nextCandidate(code[at:]) {
 		pc := start + uintptr(at)
 		target := callTarget(code[at:], pc)
 		if target != now && target != nanotime || !isOutsideGoAndSimulator(pc) {

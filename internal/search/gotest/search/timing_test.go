@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/abi/records"
 	"github.com/windtunnel/windtunnel/internal/abi/shm"
-	"github.com/windtunnel/windtunnel/internal/base/redact"
 	"github.com/windtunnel/windtunnel/internal/search/engine"
 	"github.com/windtunnel/windtunnel/internal/search/gotest"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
@@ -44,15 +44,14 @@ func (s timedSuite) Start(_ context.Context, t run.Test, p overlay.Run, _ run.Op
 // search searches Test0, Test1 and so on, on one core. The lists in took are concatenated, and give the duration of one
 // run of each test. search also returns the progress output.
 func (s timedSuite) search(t *testing.T, limit time.Duration, took ...[]time.Duration) (e *Session, progress string) {
-	p := gotest.Package{Path: "example.com/a", Folder: t.TempDir(), Secrets: redact.New()}
-	printed := &strings.Builder{}
+	p, printed := gotest.Package{Path: "example.com/a", Folder: t.TempDir()}, &strings.Builder{}
 	s.took = map[string]time.Duration{}
 	synctest.Test(t, func(t *testing.T) {
 		e = New(t.Context(), Config{
 			Suite: s, For: limit, MaxFor: s.maxFor, Parallel: 1, Base: 1, Verbose: true,
 			Out: io.Discard, Err: printed,
 		})
-		e.build.Packages = []gotest.Package{p}
+		e.build.Packages, e.build.secrets = []gotest.Package{p}, redact.New()
 		var tests []run.Test
 		for i, d := range slices.Concat(took...) {
 			tests = append(tests, e.build.Test(p, fmt.Sprint("Test", i)))
