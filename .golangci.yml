@@ -46,7 +46,8 @@ linters:
         - elseif          # an else that says something of its own may hold an if
         - ifElseChain     # a chain of different questions is no switch
         - singleCaseSwitch
-    govet:
+    govet: # only what go vet lacks
+      disable-all: true
       enable:
         - nilness
         - unusedwrite

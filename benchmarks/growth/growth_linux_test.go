@@ -27,7 +27,7 @@ type row struct {
 // quadratic lists the rows whose work itself is quadratic. Their limit is ten times the usual limit.
 var quadratic = []string{
 	"races/pairs",   // Each pair of steps is a group.
-	"test/subtests", // Each subtest gets runs of its own, and in each run the test's own loop goes through all subtests.
+	"test/subtests", // Each subtest gets runs of its own, and in each the test's loop goes through all subtests.
 }
 
 func TestGrowth(t *testing.T) {
@@ -53,7 +53,7 @@ func TestGrowth(t *testing.T) {
 	fmt.Fprintf(t.Output(), "%s\n\n%s%s", machine.Describe(), tableHead, table)
 }
 
-// costs measures a row, and again while it exceeds the limit. It returns the median cost at each size.
+// costs measures a row, and again while it exceeds the limit. It returns the last round.
 func (r row) costs(t *testing.T, shared *programs, limit float64) costs {
 	folder := t.TempDir()
 	at := func(n int) cost {
@@ -63,13 +63,11 @@ func (r row) costs(t *testing.T, shared *programs, limit float64) costs {
 		require.Positive(t, s.cost.cpu, "the row has measured nothing")
 		return s.cost
 	}
-	round := func() costs { return costs{r.size, at(1), at(r.size), at(factor * r.size)} }
-	all := []costs{round()}
-	if all[0].isStartCold() {
-		all[0].start = all[0].start.atMost(at(1))
-	}
-	for len(all) < *rounds && len(medians(all).excess(limit)) > 0 {
-		all = append(all, round(), round()) // two at a time, so that there is a middle one
-	}
-	return medians(all)
+	return judge(*rounds, limit, func() costs {
+		c := costs{r.size, at(1), at(r.size), at(factor * r.size)}
+		if c.isStartCold() {
+			c.start = c.start.atMost(at(1))
+		}
+		return c
+	})
 }

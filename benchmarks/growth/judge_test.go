@@ -2,7 +2,7 @@ package growth
 
 import (
 	"fmt"
-	"slices"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -10,8 +10,10 @@ import (
 )
 
 const (
-	factor    = 10 // the size of the large input divided by the usual size
-	maxGrowth = 15 // how many times a cost may grow when its input grows by factor
+	factor = 10 // the size of the large input divided by the usual size
+	// maxGrowth is how many times a cost may grow when its input grows by factor. A linear cost has up to 15, because
+	// a large input misses more caches, and a quadratic one has 100.
+	maxGrowth = 20
 
 	// Two costs that differ by less than this share, plus one of the constants below, are equal within noise.
 	noiseShare  = 0.05
@@ -36,25 +38,14 @@ type costs struct {
 	start, usual, large cost // at the sizes 1, size and factor*size
 }
 
-// medians returns the median of each figure over an odd number of rounds. The lowest figures would overstate the
-// growth, because a short measurement can fall into a quiet moment of the machine, and a long one cannot.
-func medians(rounds []costs) costs {
-	median := func(of func(costs) cost) cost {
-		var cpu []time.Duration
-		var memory []float64
-		for _, r := range rounds {
-			cpu, memory = append(cpu, of(r).cpu), append(memory, of(r).memory)
-		}
-		slices.Sort(cpu)
-		slices.Sort(memory)
-		return cost{cpu[len(rounds)/2], memory[len(rounds)/2]}
+// judge measures until a round keeps the limit, or until all rounds have exceeded it, and returns the last round. Noise
+// would have to raise every round to fail a linear cost, and to hide four fifths of a quadratic one to pass it.
+func judge(rounds int, limit float64, measure func() costs) costs {
+	c := measure()
+	for i := 1; i < rounds && len(c.excess(limit)) > 0; i++ {
+		c = measure()
 	}
-	return costs{
-		size:  rounds[0].size,
-		start: median(func(c costs) cost { return c.start }),
-		usual: median(func(c costs) cost { return c.usual }),
-		large: median(func(c costs) cost { return c.large }),
-	}
+	return c
 }
 
 func (c costs) cpuGrowth() float64 {
@@ -117,12 +108,21 @@ func TestAFixedCostDoesNotHideQuadraticGrowth(t *testing.T) {
 	}
 }
 
-func TestOneOutlierNeitherFailsNorPassesARow(t *testing.T) {
-	round := func(usual, large time.Duration) costs {
-		return costs{100, cost{}, cost{cpu: usual * time.Second}, cost{cpu: large * time.Second}}
+// The speed of a shared machine changes by up to a half between two measurements.
+func TestNoiseFailsNoLinearCostAndPassesNoQuadraticOne(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	failures := func(growth float64) (n int) {
+		noisy := func(seconds float64) cost {
+			return cost{cpu: time.Duration(seconds * (1 + random.Float64()/2) * float64(time.Second))}
+		}
+		for range 1000 {
+			c := judge(5, maxGrowth, func() costs { return costs{1000, cost{}, noisy(1), noisy(growth)} })
+			n += len(c.excess(maxGrowth))
+		}
+		return n
 	}
-	assert.Empty(t, medians([]costs{round(1, 20), round(2, 20), round(2, 40)}).excess(maxGrowth))
-	assert.NotEmpty(t, medians([]costs{round(2, 40), round(2, 20), round(4, 40)}).excess(maxGrowth))
+	assert.Zero(t, failures(15))
+	assert.Equal(t, 1000, failures(31))
 }
 
 func TestNoiseIsNoGrowth(t *testing.T) {

@@ -68,6 +68,7 @@ func (w *Worker) report(now core.Instant) {
 	}
 	periodic := w.periodicDue(now)
 	out, full := w.gather(now, periodic)
+	w.rules.gathered(now, out.attempts, full)
 	// w.partial says that the previous periodic report was full, so this report only carries the rest of its entries.
 	if periodic && !w.partial && len(out.attempts) > 0 {
 		w.flushed = now

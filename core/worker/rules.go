@@ -19,6 +19,7 @@ type rules struct {
 	*duty.Rules
 	w     *Worker
 	calls *duty.Calls
+	level levelRules
 
 	attempts []*watched // An attempt stays listed until the worker's first sleep after it has forgotten the attempt.
 	refused  []*lease   // leases not renewed for lack of a gate, since the last acknowledged heartbeat
@@ -39,9 +40,23 @@ func newRules(w *Worker) *rules {
 	}
 	r.calls = duty.NewCalls(w.env, r.calling, r.returned, r.responding)
 	r.calls.Check(w.ctx, w.env, w.wake, r.beliefs)
-	w.node.Observe(r.calls)
+	w.node.Observe(observer{r.calls, r})
 	r.BeforeSleep(r.check)
 	return r
+}
+
+// observer passes the worker's messages to its evidence, and the levels of marks to its rules.
+type observer struct {
+	*duty.Calls
+	rules *rules
+}
+
+// Receiving is called by package rpc before a handler.
+func (o observer) Receiving(request wire.Message) {
+	if marks, is := request.(*protocol.Marks); is {
+		o.rules.level.received(marks.Level)
+	}
+	o.Calls.Receiving(request)
 }
 
 // beliefs lists what the worker's state assumes about its manager and the gate. The run fails if the messages that were
@@ -75,6 +90,7 @@ func (r *rules) beliefs() {
 // check asserts the invariants of the attempts and leases. It runs whenever the worker is about to sleep.
 func (r *rules) check() {
 	w, engines := r.w, 0
+	r.level.idle(w.commands.Refused.Load())
 	// withoutGate is the send time of the latest call for which the manager had no gate.
 	withoutGate := core.Instant(r.calls.Leader.Value(duty.WithoutGate))
 	for _, a := range w.attempts {
@@ -215,6 +231,7 @@ func (r *rules) calling(c duty.Call) {
 	case *protocol.Refused:
 		r.tellsEnd(in.Stream, false)
 	case *protocol.WorkerHello, *protocol.WorkerHeartbeat:
+		r.level.calling()
 		for _, x := range r.refused {
 			if !errors.Is(x.cause(), errNoGate) {
 				r.Fail("a lease that ends for lack of a gate says so", "its cause is %q, expected %q", x.cause(),
@@ -238,13 +255,18 @@ func (r *rules) tellsEnd(stream stats.Stream, remainder bool) {
 	}
 }
 
-// returned updates r.refused when a heartbeat or a registration has returned.
+// returned notes the response to a heartbeat or a registration.
 func (r *rules) returned(c duty.Call) {
-	switch _, is := c.Reply.(*protocol.ManagerReply); {
+	reply, is := c.Reply.(*protocol.ManagerReply)
+	if is && c.Err == nil {
+		r.level.received(reply.Level)
+	}
+	switch {
 	case is && errors.Is(c.Err, registration.NoGate):
 		r.refused = slices.Clone(r.w.leases.held)
 	case is && c.Err == nil && r.calls.Leader.Value(duty.Acknowledged) == int64(c.Sent):
 		r.refused = nil
+		r.level.acknowledged(reply.Level, r.w.commands.Refused.Load())
 	}
 }
 

@@ -23,8 +23,8 @@ import (
 
 const (
 	effortVariable = "WINDTUNNEL_EFFORT"
-	// deferredVariable names a file that gets a line for each test that has skipped itself for the level system. CI
-	// runs exactly these tests afterwards, so it needs no list of them.
+	// deferredVariable names a file that gets a line for each test that has skipped itself for the level system, for a
+	// program or for root. CI runs exactly these tests afterwards, so it needs no list of them.
 	deferredVariable = "WINDTUNNEL_DEFERRED"
 )
 
@@ -99,14 +99,32 @@ func RealTime(t testing.TB) {
 	skipBelowSystem(t)
 }
 
+// Nightly marks a test of the level system that takes many CPU seconds, so that CI runs it only at night. Call it
+// first. Keep a cheaper test of the same feature for each change.
+func Nightly(t testing.TB) {
+	t.Helper()
+	skipBelow(t, system)
+}
+
 func skipBelowSystem(t testing.TB) {
 	t.Helper()
-	if path := os.Getenv(deferredVariable); path != "" && effort() < system {
-		if err := appendLine(path, packageFolder+"\t"+t.Name()); err != nil {
-			t.Fatalf("defer the test: %v", err)
-		}
+	if effort() < system {
+		deferIfAsked(t)
 	}
 	skipBelow(t, system)
+}
+
+// deferIfAsked skips the test, and leaves it to a later step, if CI has asked for that.
+func deferIfAsked(t testing.TB) {
+	t.Helper()
+	path := os.Getenv(deferredVariable)
+	if path == "" {
+		return
+	}
+	if err := appendLine(path, packageFolder+"\t"+t.Name()); err != nil {
+		t.Fatalf("defer the test: %v", err)
+	}
+	t.Skipf("a later step runs it")
 }
 
 func appendLine(path, line string) error {
@@ -117,6 +135,15 @@ func appendLine(path, line string) error {
 	defer file.Close()
 	_, err = fmt.Fprintln(file, line)
 	return err
+}
+
+// Root marks a test that needs the rights of root.
+func Root(t testing.TB) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		deferIfAsked(t)
+		t.Skipf("it needs the rights of root")
+	}
 }
 
 // NoRaceDetector skips a test under -race. It is for long computations that run one goroutine at a time, where the

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/process/writes"
 )
 
@@ -38,9 +39,8 @@ func withoutTracing(t *testing.T) bool {
 // The tests of this file check how the firewall treats file writes by other processes. In the folders of newFiles, a
 // command may write below copy, and its writes below shared/user are refused.
 func TestAChildOfAnotherUserIsJudgedLikeAnyOther(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can start such a child")
-	} else if !withoutTracing(t) {
+	need.Root(t)
+	if !withoutTracing(t) {
 		return
 	}
 	top := newFiles(t)

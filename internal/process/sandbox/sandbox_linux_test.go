@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // TestMain makes the binary a client if its name is "client". It is given the addresses of two stand-ins for real
@@ -73,9 +75,7 @@ func TestIsolationHoldsWithoutNamespaces(t *testing.T) {
 }
 
 func TestIsolationHoldsForAnOrdinaryUser(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("the other tests already run as an ordinary user")
-	}
+	need.Root(t) // Otherwise the other tests already run as an ordinary user.
 	const nobody = 65534
 	command := exec.CommandContext(t.Context(), selfPath, "-test.v", "-test.run=OwnSockets|WithoutNamespaces")
 	command.Dir, command.Env = "/", []string{"TMPDIR=/tmp"}
