@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
@@ -67,6 +68,7 @@ func countChoices(t *testing.T, kind FaultKind, boot func(core.Env), texts ...st
 }
 
 func TestCrashesAreAimedAtDiskCallsAndPreferRareCalls(t *testing.T) {
+	need.Long(t)
 	texts := []string{`just before "`, `just after "`, `" hangs for`, `"rename log`, `"sync log`}
 	counts := countChoices(t, FaultCrash, logAndRotate, texts...)
 	for _, text := range texts {
@@ -88,6 +90,7 @@ func TestCrashesAreAimedRightAfterSends(t *testing.T) {
 // The nemesis draws a random time for each episode. Aiming then makes the episode begin earlier, at a send or a disk
 // call of a node. The run named drawn has aiming switched off, for comparison.
 func TestAimingKeepsTheDrawnEpisodesAndTheirBounds(t *testing.T) {
+	need.Long(t)
 	faults := Faults{Kinds: []FaultKind{FaultCrash, FaultPowerCut, FaultFailingDisk}, Intensity: 6}
 	isAim := func(c choice.Choice) bool { return strings.HasSuffix(c.Stream.Label(), "/at") }
 	moved := 0
@@ -134,6 +137,7 @@ func TestNoAimedFaultFollowsEndFaults(t *testing.T) {
 // The program wrongly assumes that data which it can read after a restart is durable. That bug shows only after a
 // failed sync, a restart and a power cut, so the nemesis must produce this sequence.
 func TestAFailedSyncIsFollowedByARestartAndAPowerCut(t *testing.T) {
+	need.Long(t)
 	for _, exits := range []bool{true, false} {
 		losses := 0
 		for seed := range uint64(40) {

@@ -42,7 +42,7 @@ func TestShop(t *testing.T) {
 
 // An accepted failure matches a new failure only if their messages differ just in values that vary from run to run.
 func TestAnAcceptedFailureHidesOnlyValuesThatVary(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	sample, err := os.ReadFile("testdata/accepted/messages-v1.json")
 	require.NoError(t, err)
 	r := newRepository(t)

@@ -97,7 +97,7 @@ func TestAcceptLeavesOutAFixedBug(t *testing.T) {
 }
 
 func TestAcceptingAWrongResultOfATypeHidesNoOther(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	enterModule(t, "testdata/ops")
 	search := func(bugs, seed string) (out string, failed int) {
 		t.Setenv("BUGS", bugs)

@@ -29,7 +29,7 @@ func refund(t *testing.T) {
 `
 
 func TestAReplayFailsWithTheOtherFailureOfASimilarScheduleUntilThatIsAccepted(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	r := newRepository(t)
 	requireExit := func(want int, command string) string {
 		t.Helper()

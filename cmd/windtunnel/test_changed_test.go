@@ -42,7 +42,7 @@ func (r repository) searchChange(want int, flags string, files ...string) string
 }
 
 func TestAChangeAnswersOnlyForItsOwnFailures(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	r := newRepository(t)
 	r.commit("sell", "go.mod", "module example.com/shop\n\ngo 1.27\n", "a_test.go", lateTest)
 	out := r.searchChange(exitcode.OK, "--seeds=60", "a_test.go", "// Package shop moves its lines.\n"+lateTest)
@@ -114,7 +114,7 @@ func TestShop(t *testing.T) {
 `
 
 func TestAWholeCheckIsAcceptedWithAnyMessageButNoCrash(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	r := newRepository(t)
 	r.commit("send", "go.mod", "module example.com/shop\n\ngo 1.27\n", "a_test.go", listingTest)
 	search := func(want int, flags string) string {

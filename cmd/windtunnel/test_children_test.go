@@ -13,7 +13,7 @@ import (
 )
 
 func TestInexactTestsAreSearched(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	if err := firewall.Check(); err != nil {
 		t.Skip(err)
 	}

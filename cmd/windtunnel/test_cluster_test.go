@@ -47,6 +47,7 @@ func TestClustersOfOrdinaryPrograms(t *testing.T) {
 
 // A crash of a node's program is a failure even if the test expects the program to exit.
 func TestClustersReportCrashesAndOutput(t *testing.T) {
+	need.Nightly(t)
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./crashes", "--seed", "1", "--seeds", "2", "--for", "20m", "--shrink", "0")
 	require.Equal(t, exitcode.Failed, code, out)

@@ -46,6 +46,7 @@ func TestFlakySearchesForTheFailureThatItsPlainLoopHasSeen(t *testing.T) {
 
 // --flaky also runs plain go test in a loop. It reports if a failure needs other tests, or a repetition in one process.
 func TestFlakyLoopNamesWhatAFailureNeeds(t *testing.T) {
+	need.Nightly(t)
 	search := searchIn(t, "testdata/flakes")
 	out := search(exitcode.OK, "--flaky", "TestRegisters", "--seeds", "10")
 	require.Regexp(t, `no failures(?s).*not counted: .* in round 2 of each process`, out)

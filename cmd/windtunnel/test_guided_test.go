@@ -46,6 +46,7 @@ func searchGuided(t *testing.T, pattern string, flags ...string) (out string, fa
 // A search makes the same runs with another --parallel and with coverage. The failure files show this, because they
 // contain the hashes of their traces.
 func TestGuidedSearchFindsHardBugsAndRepeats(t *testing.T) {
+	need.Nightly(t)
 	inGuidedModule(t)
 	out, failures := searchGuided(t, "Bug|Fixed|Sleeps", "--parallel", "1", "--until-quiet", "1000")
 	require.Len(t, failures, 3, out)
@@ -68,6 +69,7 @@ func TestGuidedSearchFindsHardBugsAndRepeats(t *testing.T) {
 }
 
 func TestGuidedSearchStartsFromTheCorpusOfAMerge(t *testing.T) {
+	need.Nightly(t)
 	inGuidedModule(t)
 	const test = "example.com/guided.TestReleaseBug"
 	search := []string{"test", ".", "--run", "ReleaseBug", "--for", "20m", "--shrink", "0"}
@@ -98,6 +100,7 @@ func TestGuidedSearchWithLongDelaysFindsASleep(t *testing.T) {
 // Code coverage must include the code of nodes, although nodes never exit normally: they lose their power, or are
 // killed when the test ends.
 func TestGuidedSearchCoversTheRecoveryOfNodes(t *testing.T) {
+	need.Nightly(t)
 	inGuidedModule(t)
 	const recovery = "\n  Journal.recoverTail at journal/journal.go:"
 	out, _ := searchGuided(t, "ReplicasWithoutFaults", "--cover", "--seeds", "3")

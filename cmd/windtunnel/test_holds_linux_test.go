@@ -31,7 +31,7 @@ func editJanitor(t *testing.T, old, changed string) {
 }
 
 func TestHoldsFindAShutdownWithinAnOperation(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	enterModule(t, "testdata/holds")
 	code, out := searchHolds(t, "TestShutdown", "--seeds=40", "--shrink=10m")
 	require.Equal(t, exitcode.Failed, code, out)
@@ -83,7 +83,7 @@ func TestHoldsKeepTheirBoundAndTheCorpusKeepsTheirCounts(t *testing.T) {
 }
 
 func TestALivelockEndsItsRunButNotTheSearch(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	enterModule(t, "testdata/holds")
 	code, out := searchHolds(t, "TestLivelock", "--seeds=14", "--shrink=0")
 	require.Equal(t, exitcode.Failed, code, out)
@@ -96,7 +96,7 @@ func TestALivelockEndsItsRunButNotTheSearch(t *testing.T) {
 
 // In a search with holds, some runs pause their crashes until an outage has ended, and other runs keep crashing nodes.
 func TestFaultsWaitOutAnOutageInSomeRunsWithHolds(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	enterModule(t, "testdata/holds")
 	code, out := searchHolds(t, "TestOutage", "--seeds=24")
 	require.Zero(t, code, out)

@@ -92,7 +92,7 @@ func TestChecksOfAHistoryFindAMistakeOfAStore(t *testing.T) {
 // replay --explain reruns a failure from several of its steps. Reruns that begin before the goroutine's delay get other
 // delays, so few of them fail.
 func TestReplayExplainSaysWhenAFailureBecameLikely(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	enterModule(t, "testdata/checks")
 	code, out := testCommandLine(t, "test", ".", "--run", "Race", "--seed", "1", "--seeds", "100", "--for", "20m")
 	require.Equal(t, exitcode.Failed, code, out)

@@ -30,7 +30,7 @@ var kernels = map[string]struct{ kind, delayed string }{
 
 // Each bug also has a corrected test, which is the control: any failure of a corrected test is a false alarm.
 func TestOwnKernelsFailAndTheirCorrectedFormsDoNot(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	folder := t.TempDir()
 	require.NoError(t, os.CopyFS(folder, os.DirFS("testdata/kernels")))
 	t.Chdir(folder)

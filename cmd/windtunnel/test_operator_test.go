@@ -11,6 +11,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim/explore"
 )
 
@@ -26,6 +27,7 @@ func TestClustersWorkloadsKeepTheirLimitInTheLastPowerCut(t *testing.T) {
 
 // The operator is the goroutine of a workload that performs administrative actions, such as a snapshot or an upgrade.
 func TestClustersShrinkAndReplayTheActionsOfAnOperator(t *testing.T) {
+	need.Nightly(t)
 	inClusterModule(t)
 	folder := t.TempDir()
 	_, out := testCommandLine(t, "test", "./operator", "--run", "^TestActions", "--seed", "1", "--seeds", "12",

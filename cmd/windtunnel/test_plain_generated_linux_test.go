@@ -142,6 +142,7 @@ func useSurroundings(t *testing.T) string {
 
 // RAPID_SEED selects other modules.
 func TestASearchPassesOnlyIfGoTestPassesAGeneratedModule(t *testing.T) {
+	need.Nightly(t)
 	need.CC(t)
 	seed, err := strconv.ParseUint(flag.Lookup("rapid.seed").Value.String(), 10, 64)
 	require.NoError(t, err)

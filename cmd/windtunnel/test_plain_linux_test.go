@@ -128,6 +128,7 @@ func TestNoPackageThatGoTestFailsPassesASearch(t *testing.T) {
 }
 
 func TestThePlainRunHasThePackagesAndFlagsOfGoTest(t *testing.T) {
+	need.Nightly(t)
 	m := newPlainModule(t, "packages.txt", "onlyrace", "quiet")
 	out := m.run(exitcode.Failed, plainSearch("./...")...)
 	for _, want := range m.wants {
@@ -156,6 +157,7 @@ func listen(t *testing.T) net.Listener {
 }
 
 func TestARefusedConnectionIsNoPassUnlessGoTestIsRefusedToo(t *testing.T) {
+	need.Nightly(t)
 	m := newPlainModule(t, "harmless.txt", "skips", "standin")
 	server := listen(t)
 	for range 2 { // The first search must leave no pass in the cache.
@@ -285,6 +287,7 @@ func TestThePlainRunSaysWhatItCannotCheck(t *testing.T) {
 }
 
 func TestAPlainRunIsCachedUntilAnInputChanges(t *testing.T) {
+	need.Nightly(t)
 	m := newPlainModule(t, "harmless.txt", "reads")
 	earlier := time.Now().Add(-time.Hour)
 	require.NoError(t, os.Chtimes("reads/input", earlier, earlier))

@@ -17,7 +17,7 @@ import (
 )
 
 func TestReportsLeadToTheRacingLines(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	module := t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/reports")))
 	t.Chdir(module)

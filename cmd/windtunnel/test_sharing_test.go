@@ -10,9 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestRacesForFilesAreFoundAndConfirmed(t *testing.T) {
+	need.Nightly(t)
 	search := searchIn(t, "testdata/sharing")
 	search(exitcode.OK, "./files", "--run", "Fixed", "--seeds", "100")
 	for test, want := range map[string]string{
@@ -49,6 +51,7 @@ func canRunFrom(t *testing.T, folder string) bool {
 }
 
 func TestARaceInASharedTransportIsFound(t *testing.T) {
+	need.Nightly(t)
 	search := searchIn(t, "testdata/sharing")
 	search(exitcode.OK, "./transport", "--run", "Fixed", "--seeds", "200")
 	out := search(exitcode.Failed, "./transport", "--skip", "Fixed", "--seeds", "200")

@@ -69,7 +69,7 @@ func TestSimulationsAreSearchedBesideOrdinaryTests(t *testing.T) {
 }
 
 func TestTheFailureOfASimulationIsMergedReplayedAndAccepted(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	r, shards := simulatedModule(t, "size != -7", "size != 7"), t.TempDir()
 	for i := 1; i <= 2; i++ {
 		flags := fmt.Sprintf("--run TestSize --shard %d/2 --out %s/%[1]d", i, shards)

@@ -109,6 +109,7 @@ func TestFlakyExplainsAFailureThatIsFollowedByAHang(t *testing.T) {
 }
 
 func TestFlakyTellsTheErrorsOfOneLineApart(t *testing.T) {
+	need.Nightly(t)
 	search := flakySearchIn(t, "testdata/suites")
 	line := regexp.MustCompile(`suites_test.go:\d+`).FindString(search(exitcode.Failed, "--flaky", "TestTwoErrors"))
 	find := func(message string) string {

@@ -84,7 +84,7 @@ func findsTheSeatTakenTwice(t *testing.T, args ...string) (out string) {
 }
 
 func TestEachFileThatGoTestCompilesIsInstrumented(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	for name, c := range map[string]struct {
 		files                  sourceTree
 		flags, folder, pattern string

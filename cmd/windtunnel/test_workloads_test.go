@@ -38,6 +38,7 @@ func searchWorkloads(t *testing.T, flags ...string) (out string, failures map[st
 
 // The built-in workloads, such as a set, a counter and a queue, pass with correct servers and fail with faulty servers.
 func TestClustersHaveBuiltInWorkloads(t *testing.T) {
+	need.Nightly(t)
 	out, failures, runs := searchWorkloads(t, "--skip", "^Test(FirstStart|Recovery|Ends|Errors)", "--seeds", "8")
 	for _, name := range []string{
 		"Set", "Counter", "Queue", "EventualSet", "EventualCounter", "Histories", "ExitAtFirstStart",
@@ -64,6 +65,7 @@ func TestClustersHaveBuiltInWorkloads(t *testing.T) {
 }
 
 func TestClustersWorkloadsCheckTheRecoveryOfEachServer(t *testing.T) {
+	need.Nightly(t)
 	out, failures, runs := searchWorkloads(t, "--run", "^TestRecovery", "--seeds", "1")
 	for _, name := range []string{"Set", "Counter", "Queue", "Register"} {
 		require.Contains(t, failures["TestRecoveryStuck"+name], "a write succeeds after the faults",
@@ -94,6 +96,7 @@ func TestClustersWorkloadsCheckTheRecoveryOfEachServer(t *testing.T) {
 }
 
 func TestClustersFailWritesOpensAndRenames(t *testing.T) {
+	need.Nightly(t)
 	out, failures, runs := searchWorkloads(t, "--run", "^TestErrors", "--seeds", "40")
 	for _, name := range []string{"Retried", "AllowedPanic"} {
 		require.Equal(t, 40, runs["TestErrors"+name], "%s\n%s", name, out)
@@ -126,6 +129,7 @@ func TestClustersWorkloadsDisturbTheFirstStart(t *testing.T) {
 // A server that writes its identity file in place at its first start fails if it crashes meanwhile. It passes if it
 // renames the file into place, or is only paused.
 func TestClustersWorkloadsCrashWithinTheFirstStart(t *testing.T) {
+	need.Nightly(t)
 	inClusterModule(t)
 	code, out := testCommandLine(t, "test", "./workloads", "--run", "^TestFirstStart.", "--seed", "1", "--seeds", "30",
 		"--for", "20m", "--shrink", "0")

@@ -31,6 +31,7 @@ func searchTypes(t *testing.T, want int, args ...string) string {
 }
 
 func TestTypesAreSearchedWithoutTests(t *testing.T) {
+	need.Nightly(t)
 	need.CC(t)
 	enterCopyOfTypes(t, "testdata/types")
 	out := searchTypes(t, exitcode.Failed, "--seeds", "4", "--shrink", "0", "--out", t.TempDir())
@@ -59,6 +60,7 @@ func TestTypesAreSearchedWithoutTests(t *testing.T) {
 }
 
 func TestOnlyALivelockThatNeedsConcurrencyIsAFailure(t *testing.T) {
+	need.Nightly(t)
 	need.CC(t)
 	enterCopyOfTypes(t, "testdata/types")
 	out := searchTypes(t, exitcode.Failed, "./spin", "--seeds", "6", "--shrink", "0")
@@ -82,6 +84,7 @@ func TestAStoredTestOfATypeIsReplayed(t *testing.T) {
 
 // A failure file of --types contains its generated test. Searches replay that test, not the test that is generated now.
 func TestEachSearchReplaysAFileAgainstItsOwnTest(t *testing.T) {
+	need.Nightly(t)
 	need.CC(t)
 	sample, err := os.ReadFile("testdata/type-test-v1.json")
 	require.NoError(t, err)
@@ -130,6 +133,7 @@ func TestADraftRunsWithoutAChangeOfTheModule(t *testing.T) {
 }
 
 func TestAnAcceptedRaceOfATypeHidesNoNewOne(t *testing.T) {
+	need.Nightly(t)
 	need.CC(t)
 	enterCopyOfTypes(t, "testdata/types")
 	args := []string{"--seeds", "8", "--shrink", "0", "--run", "Stock"}

@@ -98,6 +98,7 @@ func disguised(t *testing.T, source []byte, w words, random *rand.Rand) []byte {
 }
 
 func TestNoNameOrCommentMakesAPlantedBugPass(t *testing.T) {
+	need.Nightly(t)
 	need.CC(t)
 	planted, err := os.ReadFile("testdata/ops/planted.go")
 	require.NoError(t, err)

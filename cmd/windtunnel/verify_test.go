@@ -51,7 +51,7 @@ func onlyFailure(t *testing.T, folder string) string {
 }
 
 func TestVerifyJudgesEditsOfAGoTest(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	const race, fix = "n.Store(n.Load() + 1)", "n.Add(1)"
 	buggy := strings.Replace(countingTest, fix, race, 1)
 	r := newRepository(t)
@@ -186,7 +186,7 @@ func TestVerifyJudgesEditsOfATypeByAllPrograms(t *testing.T) {
 }
 
 func TestVerifyJudgesEditsOfASimulation(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	r := newSimulationRepository(t)
 	r.commit("add a test", "size_test.go", simulatedTest)
 	kept := filepath.Join("testdata", "failures")

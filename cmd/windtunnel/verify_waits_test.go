@@ -47,7 +47,7 @@ func TestViews(t *testing.T) {
 `
 
 func TestVerifyDoesNotBlameAFixForAnExistingSleep(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	// limit matches a verdict that confirms the fix, and adds that a long delay only outlasts the test's unchanged
 	// wait.
 	const limit = `fixed, with 99% confidence\n(?s).*only a delay of \S+ at a.go:11 .* unchanged wait at a_test.go:10\n`

@@ -13,6 +13,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
@@ -129,6 +130,7 @@ job.subscribe
 // The test tries every response to every call. A new error code or call makes it fail until somebody adds the expected
 // behavior to the table.
 func TestWhatAClientDoesWithEachAnswer(t *testing.T) {
+	need.Long(t)
 	table, last := "", ""
 	for _, call := range clientCalls {
 		lines := ""

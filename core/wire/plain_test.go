@@ -188,3 +188,14 @@ func TestAStoredValueOfAnySizeIsReadable(t *testing.T) {
 	require.NoError(t, wire.UnmarshalStored(wire.Marshal(wire.Plain(stored)), wire.Plain(read)))
 	require.Equal(t, stored, read)
 }
+
+// A call of package rpc encodes and decodes four such messages, so each allocation slows every simulated run.
+func TestPlainAllocatesNothingForEachField(t *testing.T) {
+	type pair struct{ First, Second plainEntry }
+	in, out, scratch := pair{plainEntry{1, "one"}, plainEntry{2, "two"}}, pair{}, new(wire.Scratch)
+	allocations := testing.AllocsPerRun(10, func() {
+		_ = scratch.Unmarshal(scratch.Marshal(wire.Plain(&in)), wire.Plain(&out))
+	})
+	require.Equal(t, in, out)
+	require.LessOrEqual(t, allocations, 3.0, "two messages, and the bytes")
+}

@@ -23,6 +23,7 @@ import (
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/rpc/rpchttp"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
@@ -181,6 +182,7 @@ func canProbe() bool {
 }
 
 func TestWhatAWorldDoesNotControlFailsAtItsLine(t *testing.T) {
+	need.Long(t)
 	source, err := os.ReadFile("natives_test.go")
 	require.NoError(t, err)
 	lines := strings.Split(string(source), "\n")

@@ -1,7 +1,9 @@
 package garbage
 
 import (
+	"math"
 	"runtime"
+	"runtime/debug"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,4 +31,18 @@ func TestTheUsersSettingIsKept(t *testing.T) {
 	before := heapGoal()
 	defer CollectLessOften(800)()
 	require.Less(t, heapGoal(), before+minHeap/2)
+}
+
+func TestBallastIsSharedAndLeavesATunedCollectorAlone(t *testing.T) {
+	t.Setenv("GOGC", "")
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	defer debug.SetMemoryLimit(debug.SetMemoryLimit(math.MaxInt64))
+	first, second := Ballast(), Ballast()
+	require.Len(t, first, minHeap)
+	require.Same(t, &first[0], &second[0])
+	require.Equal(t, 100, debug.SetGCPercent(200), "the setting is unchanged")
+	require.Nil(t, Ballast())
+	debug.SetGCPercent(100)
+	debug.SetMemoryLimit(1 << 40)
+	require.Nil(t, Ballast())
 }

@@ -45,6 +45,7 @@ func TestLevelAndMachineDecideWhetherATestRuns(t *testing.T) {
 	}{
 		{Long, "", "", "skips"}, {Long, "long", "", "runs"},
 		{Compiler, "long", "", "skips"}, {Compiler, "system", "", "runs"}, {Compiler, "full", "", "runs"},
+		{Nightly, "long", "true", "skips"}, {Nightly, "system", "", "runs"},
 		{Full, "system", "true", "skips"}, {Full, "full", "", "runs"},
 		{Redis, "long", "true", "skips"}, {Redis, "system", "", "skips"}, {Redis, "system", "true", "fails"},
 		{missing, "quick", "true", "skips"}, {missing, "long", "true", "fails"}, {present, "long", "true", "runs"},
@@ -58,7 +59,7 @@ func TestLevelAndMachineDecideWhetherATestRuns(t *testing.T) {
 }
 
 // A deferred test is one that has skipped itself, and is listed in a file so that CI runs it later.
-func TestOnlySystemTestsAreDeferred(t *testing.T) {
+func TestSystemTestsAndTestsThatLackAProgramAreDeferred(t *testing.T) {
 	Linux(t) // The servers need it.
 	path := filepath.Join(t.TempDir(), "deferred")
 	t.Setenv(deferredVariable, path)
@@ -66,13 +67,14 @@ func TestOnlySystemTestsAreDeferred(t *testing.T) {
 	folder, err := os.Getwd()
 	require.NoError(t, err)
 	t.Chdir(t.TempDir())
-	for _, mark := range []func(testing.TB){Long, Postgres, Full, RealTime} {
+	missing := func(t testing.TB) { Program(t, "no such program") }
+	for _, mark := range []func(testing.TB){Long, Postgres, Full, RealTime, Nightly, missing} {
 		outcomeOf(t, mark)
 	}
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
 	line := folder + "\t" + t.Name() + "\n"
-	require.Equal(t, line+line, string(text))
+	require.Equal(t, line+line+line, string(text))
 
 	t.Setenv(deferredVariable, t.TempDir())
 	require.Equal(t, "fails", outcomeOf(t, Compiler), "a test that is not on the list would never run")

@@ -12,7 +12,7 @@ import (
 
 // A type check from source finds what a build for another platform would, without compiling all dependencies.
 func TestOtherPlatformsHaveNoTypeErrors(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	for system, arch := range map[string]string{"darwin": "arm64", "windows": "amd64"} {
 		t.Run(system, func(t *testing.T) {
 			loaded, err := packages.Load(&packages.Config{

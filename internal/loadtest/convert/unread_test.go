@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // inputs maps sample files to their converters. Each file has most fields of its format, including fields that are not
@@ -150,6 +152,7 @@ func TestOutputIsDeterministic(t *testing.T) {
 
 // Any value may have any type in a file that was edited by hand.
 func TestValuesOfAnotherTypeCauseNoPanic(t *testing.T) {
+	need.Long(t)
 	eachInput(t, func(t *testing.T, input tree) {
 		input.root.walk(func(n *node) {
 			old := *n

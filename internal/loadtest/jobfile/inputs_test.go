@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 // sharingSteps returns a job file in which 64 workflows share 256 steps with the same keys under http.
@@ -25,6 +27,7 @@ func sharingSteps(anchors, http string) string {
 }
 
 func TestAJobIsRefusedBeforeAllItsCopiesAreMade(t *testing.T) {
+	need.Long(t)
 	folder, large := t.TempDir(), strings.Repeat("a", 500_000)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "large"), []byte(large), 0o600))
 	for text, want := range map[string]string{

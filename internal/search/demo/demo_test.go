@@ -104,7 +104,7 @@ func TestAnInterruptedDemoLeavesNoPrograms(t *testing.T) {
 
 // `windtunnel demo all` shows that the steps succeed. This test shows that each of them can fail.
 func TestStepsWithTheWrongResultFail(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	clone, err := Open(".")
 	require.NoError(t, err)
 	ctx, folder := t.Context(), t.TempDir()

@@ -197,6 +197,7 @@ var documented = []program{
 }
 
 func TestPrograms(t *testing.T) {
+	need.Nightly(t)
 	run := buildPrograms(t)
 	run.MaxSteps, run.MaxSpin = 1e6, time.Second
 	for _, program := range documented {

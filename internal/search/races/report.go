@@ -18,7 +18,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 	"github.com/windtunnel/windtunnel/internal/search/races/journey"
 	"github.com/windtunnel/windtunnel/internal/search/races/orders"
-	"github.com/windtunnel/windtunnel/internal/search/races/racepage"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/dbwire"
 	"github.com/windtunnel/windtunnel/internal/simlib/db/equivalence"
 	"github.com/windtunnel/windtunnel/internal/simlib/findings"
@@ -64,7 +63,7 @@ func (s *suite) Describe(f *explain.Finding) error {
 	if v.Rank == journey.Unranked || f.Statements == nil { // The diagram of the cluster shows a crash better.
 		return nil
 	}
-	return outfile.WriteWith(findings.Beside(f.File, ".html"), racepage.New(*f, script, v).Write)
+	return outfile.WriteWith(findings.Beside(f.File, ".html"), newPage(*f, script, v).Write)
 }
 
 // describeLines tells a finding what the lines of its message are about.

@@ -272,6 +272,7 @@ func checked(j explore.Judged, i int) porcupine.Operation {
 }
 
 func TestALongHistoryIsExplainedWithinTheStepBudget(t *testing.T) {
+	need.Long(t)
 	need.FineClock(t)
 	// unsortable hides that the model is a register, so that the fast check for registers does not apply.
 	j := judgedWithin(time.Nanosecond, unsortable(model.Register(0)), func(h *check.History) {

@@ -128,6 +128,7 @@ func TestMergeReportsOneFindingForEachBug(t *testing.T) {
 }
 
 func TestFindingsAreComparedWithTheLastMerge(t *testing.T) {
+	need.Long(t)
 	folder, base := filepath.Join(t.TempDir(), "merged"), uint64(0)
 	next := func(wantCode int, want map[string]findings.Status, all ...explore.Scenario) shards.Merged {
 		t.Helper()

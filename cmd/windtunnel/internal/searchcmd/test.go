@@ -19,7 +19,6 @@ import (
 	"github.com/windtunnel/windtunnel/internal/search/gotest/accept"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/run"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
-	"github.com/windtunnel/windtunnel/internal/search/gotest/test2json"
 	"github.com/windtunnel/windtunnel/internal/search/gotest/typesearch"
 	"github.com/windtunnel/windtunnel/internal/search/shards"
 )
@@ -208,7 +207,7 @@ func (t *TestCommand) finish(c *console.Console, result search.Result, failed, u
 	if t.JSON {
 		unwritten = errors.Join(unwritten, search.JSON(c.Data, result))
 	} else if t.Test2JSON {
-		unwritten = errors.Join(unwritten, test2json.Write(c.Data, result, t.Verbose, time.Now()))
+		unwritten = errors.Join(unwritten, search.WriteEvents(c.Data, result, t.Verbose, time.Now()))
 	}
 	if t.Replay == "" && !interrupted {
 		flags := accept.Flags{Race: t.Race, Outside: t.Outside, InPlace: t.InPlace, Skip: t.Without, Build: t.Build}

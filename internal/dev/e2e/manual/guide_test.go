@@ -24,7 +24,7 @@ const module = "github.com/windtunnel/windtunnel"
 // TestTheGuidesRunAsTheyAreWritten installs the command and runs each guide literally. The go command there can reach
 // only this checkout, as the latest version of our modules, and the module cache with all other modules.
 func TestTheGuidesRunAsTheyAreWritten(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	// byDefault leaves the plain run on, as users have it. The variable environment turns it off, unless the full test
 	// suite is running; need.AtFull returns its second argument in that case.
 	byDefault := append(userEnvironment(t), "WINDTUNNEL_NO_PLAIN=false")

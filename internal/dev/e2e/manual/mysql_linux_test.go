@@ -22,6 +22,7 @@ var mysqlBugs = map[string]string{
 }
 
 func TestMySQL(t *testing.T) {
+	need.Nightly(t)
 	need.MySQL(t)
 	need.Program(t, "mariadb")
 	root, err := filepath.Abs(".")

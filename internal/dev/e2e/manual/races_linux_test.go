@@ -15,7 +15,7 @@ import (
 )
 
 func TestTheWikiHasTheRaceOfTheGuide(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	s := copyExample(t, "examples/wiki")
 	path := "PATH=" + filepath.Dir(s.windtunnel) + string(filepath.ListSeparator) + os.Getenv("PATH")
 	runGuide(t, "docs/testing/races.md", s.folder, append(os.Environ(), path))
@@ -24,6 +24,7 @@ func TestTheWikiHasTheRaceOfTheGuide(t *testing.T) {
 
 // The search runs in a copy of the shop whose module does not require windtunnel.
 func TestTheShopHasTheRaceOfTheGuide(t *testing.T) {
+	need.Nightly(t)
 	need.Postgres(t)
 	need.Redis(t)
 	s := copyShop(t)
@@ -158,6 +159,7 @@ func copyLibrary(t *testing.T) (folder string, windtunnel func(wantCode int, nam
 }
 
 func TestRacesFindsTheRacesOfTheLibraryService(t *testing.T) {
+	need.Nightly(t)
 	folder, windtunnel := copyLibrary(t)
 	printed := windtunnel(1, "races", "journey.yaml", "--node=post.test", "--seeds=1", "--shrink=0", "--", ".")
 	require.Contains(t, printed, "remind,remind: wrong data in post.test (calls)")

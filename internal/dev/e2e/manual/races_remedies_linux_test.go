@@ -76,6 +76,7 @@ func TestRacesNamesEditsThatHelp(t *testing.T) {
 }
 
 func TestRacesNamesRemediesForRedisThatHelp(t *testing.T) {
+	need.Nightly(t)
 	need.Redis(t)
 	const redis = "--with=redis"
 	followRemedies(t, []remedyCase{

@@ -31,6 +31,7 @@ func advisedFlag(t *testing.T, printed, words string) string {
 }
 
 func TestRacesFindsABugBehindPHPsSessionLockWithTwoBrowsers(t *testing.T) {
+	need.Nightly(t)
 	const php = " " + withSQLite + " -- php -S 127.0.0.1:8080 index.php"
 	s := newSQLiteService(t, "enter deposit")
 	need.Program(t, "php")
@@ -103,6 +104,7 @@ func TestRacesCannotTellWithOneWorker(t *testing.T) {
 }
 
 func TestRacesAcceptsThePathThatItAdvises(t *testing.T) {
+	need.Nightly(t)
 	for _, c := range []struct{ file, flag string }{
 		{"app.db", ""}, {"../app.db", "--with=sqlite:../typo.db"}, {"$PWD/app.db", withSQLite},
 	} {
@@ -148,7 +150,7 @@ func init() {
 
 // The polling loop of the service ends by itself after a second, which keeps the runs short.
 func TestRacesNamesALoopThatPolls(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	s := sqliteService{copyExample(t, "examples/wiki"), t}
 	const source = `package main
 import ("os"; "sync/atomic"; "time")

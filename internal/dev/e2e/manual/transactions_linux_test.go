@@ -18,6 +18,7 @@ var transactionBugs = map[string]string{
 }
 
 func TestWorkloadOfTransactionsFindsWriteSkew(t *testing.T) {
+	need.Nightly(t)
 	need.Postgres(t)
 	s := copyExample(t, "examples/transactions")
 	failures := s.search(t, "--run=^TestBugPostgresRepeatableRead$", "--no-plain", "--seed=1", "--seeds=3")

@@ -54,6 +54,7 @@ func searchHabits(t *testing.T, version, args string) outcome {
 
 // Each package of the module is one search. Add a package for each bug of windtunnel that ordinary tests have hit.
 func TestCommonTestPatternsKeepTheirVerdicts(t *testing.T) {
+	need.Nightly(t)
 	need.CC(t)
 	searches := []string{"-- ./saves", "./saves -no-such1"}
 	entries, err := os.ReadDir(habitsModule())

@@ -24,7 +24,7 @@ var deployedDelays = overlay.Strategy{Every: 1000, Ranked: 16}
 
 // A search would run each test at least four times. This test runs each only once, with faults and delays.
 func TestOurOwnBinaryOnSimulatedMachines(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t)
 	forEachTest(t, deployedFolder, func(t *testing.T, run Run, name string) {
 		result, err := run.Start(t.Context())
 		require.NoError(t, err)

@@ -1,4 +1,4 @@
-package racepage
+package races
 
 import (
 	"regexp"
@@ -9,18 +9,18 @@ import (
 // An ORM sends many statements, and names every column in each. The HTML report of a race folds (collapses) them, so
 // that the two racing statements are on the first screen. Nothing is left out: a click expands what is folded.
 
-// section is some consecutive statements.
-type section struct {
-	Events   []event
+// pageSection is some consecutive statements.
+type pageSection struct {
+	Events   []pageEvent
 	IsFolded bool
 }
 
 // foldEvents folds the stretches before, between and after the racing statements, unless they are short.
-func foldEvents(events []event) (sections []section) {
+func foldEvents(events []pageEvent) (sections []pageSection) {
 	const maxOpen = 2
-	races := func(e event) bool { return e.Races }
+	races := func(e pageEvent) bool { return e.Races }
 	if !slices.ContainsFunc(events, races) {
-		return []section{{Events: events}}
+		return []pageSection{{Events: events}}
 	}
 	for len(events) > 0 {
 		length := slices.IndexFunc(events, races)
@@ -28,7 +28,7 @@ func foldEvents(events []event) (sections []section) {
 			length = len(events)
 		}
 		length = max(length, 1)
-		sections, events = append(sections, section{events[:length], length > maxOpen}), events[length:]
+		sections, events = append(sections, pageSection{events[:length], length > maxOpen}), events[length:]
 	}
 	return sections
 }

@@ -1,12 +1,4 @@
-// Package racepage writes the HTML page of a finding of windtunnel races. Each request has a column with its
-// statements, and the wrong rows stand beside the rows of the serial orders.
-//
-// The page is a single file without scripts, so the report of a search can embed it. Which request has sent a statement
-// and which two statements race are estimates: see package attribution and dbwire.RacingPair. A result has only its
-// first dbwire.MaxRows rows.
-//
-//simvet:outside it describes runs that have ended
-package racepage
+package races
 
 import (
 	_ "embed"
@@ -24,33 +16,40 @@ import (
 	"github.com/windtunnel/windtunnel/internal/simlib/findings/render"
 )
 
-//go:embed page.html
-var source string
+// This file writes the HTML page of a finding. Each request has a column with its statements, and the wrong rows stand
+// beside the rows of the serial orders.
+//
+// The page is a single file without scripts, so the report of a search can embed it. Which request has sent a statement
+// and which two statements race are estimates: see package attribution and dbwire.RacingPair. A result has only its
+// first dbwire.MaxRows rows.
 
-// Page is what the template shows. All of its strings are plain text.
-type Page struct {
+//go:embed page.html
+var pageSource string
+
+// page is what the template shows. All of its strings are plain text.
+type page struct {
 	explain.Finding
-	Requests  []request
-	Events    []event
+	Requests  []pageRequest
+	Events    []pageEvent
 	Omitted   int  // the number of later statements that are left out
 	HasOthers bool // Some statement belongs to no request, and has a further column.
-	Tables    []*table
+	Tables    []*pageTable
 	Responses []string // a sentence for each response that differs from a serial order
 }
 
-type request struct {
+type pageRequest struct {
 	Number         int
 	Text, Response string
 }
 
-// event is a statement with its times, as the page shows it.
-type event struct {
+// pageEvent is a statement with its times, as the page shows it.
+type pageEvent struct {
 	narrative.Statement
 	Time, Until string // when the statement arrived and got its reply, counted from the first statement
 }
 
-// table has the versions of a wrong row, or the rows of a table that only some runs have.
-type table struct {
+// pageTable has the versions of a wrong row, or the rows of a table that only some runs have.
+type pageTable struct {
 	Name    string
 	Columns []string
 	Rows    []*row
@@ -63,11 +62,11 @@ type row struct {
 	Differs map[string]bool // by column
 }
 
-// New returns the page of a finding that has statements.
-func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
-	p := Page{Finding: f}
+// newPage returns the page of a finding that has statements.
+func newPage(f explain.Finding, script journey.Script, v journey.Verdict) page {
+	p := page{Finding: f}
 	for i, step := range script.Steps {
-		p.Requests = append(p.Requests, request{Number: i + 1, Text: f.Secrets.Hide(step.String())})
+		p.Requests = append(p.Requests, pageRequest{Number: i + 1, Text: f.Secrets.Hide(step.String())})
 		if i < len(v.Responses) {
 			p.Requests[i].Response = v.Responses[i].Text
 		}
@@ -83,7 +82,7 @@ func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
 			p.Omitted++
 			continue
 		}
-		p.Events = append(p.Events, event{s, since(s.At), since(s.At + s.Waited)})
+		p.Events = append(p.Events, pageEvent{s, since(s.At), since(s.At + s.Waited)})
 		p.HasOthers = p.HasOthers || s.Request == 0
 	}
 	for _, m := range v.Mismatches {
@@ -96,16 +95,16 @@ func New(f explain.Finding, script journey.Script, v journey.Verdict) Page {
 
 // addDifference adds a difference in a response or a row. failingRun and serialRun describe the two runs that are
 // compared.
-func (p *Page) addDifference(d equivalence.Difference, failingRun, serialRun string) {
+func (p *page) addDifference(d equivalence.Difference, failingRun, serialRun string) {
 	if d.Table == "" {
 		p.Responses = append(p.Responses, d.Describe(failingRun, serialRun))
 		return
 	}
-	at := slices.IndexFunc(p.Tables, func(t *table) bool {
+	at := slices.IndexFunc(p.Tables, func(t *pageTable) bool {
 		return t.Name == d.Table && slices.Equal(t.Rows[0].Cells, d.Rows.Actual)
 	})
 	if at < 0 {
-		at, p.Tables = len(p.Tables), append(p.Tables, &table{Name: d.Table, Columns: d.Rows.Columns})
+		at, p.Tables = len(p.Tables), append(p.Tables, &pageTable{Name: d.Table, Columns: d.Rows.Columns})
 	}
 	column, _, _ := strings.Cut(d.Column, ".")
 	p.Tables[at].row(failingRun, d.Rows.Actual).Differs[column] = true
@@ -113,7 +112,7 @@ func (p *Page) addDifference(d equivalence.Difference, failingRun, serialRun str
 }
 
 // row finds or adds a row. The table's first row belongs to the failing run.
-func (t *table) row(run string, cells []string) *row {
+func (t *pageTable) row(run string, cells []string) *row {
 	at := slices.IndexFunc(t.Rows, func(r *row) bool { return r.Run == run && slices.Equal(r.Cells, cells) })
 	if at < 0 {
 		at, t.Rows = len(t.Rows), append(t.Rows, &row{run, t.Rows == nil, cells, map[string]bool{}})
@@ -122,8 +121,9 @@ func (t *table) row(run string, cells []string) *row {
 }
 
 // Write writes the page, which needs no script and no other file.
-func (p Page) Write(out io.Writer) error {
-	t, err := template.New("race").Funcs(template.FuncMap{"fold": foldEvents, "abbreviate": abbreviate}).Parse(source)
+func (p page) Write(out io.Writer) error {
+	functions := template.FuncMap{"fold": foldEvents, "abbreviate": abbreviate}
+	t, err := template.New("race").Funcs(functions).Parse(pageSource)
 	if err != nil {
 		return err
 	}

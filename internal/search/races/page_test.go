@@ -1,4 +1,4 @@
-package racepage
+package races
 
 import (
 	"html"
@@ -26,7 +26,7 @@ func TestThePageShowsStatementsAndRowsInFullAndEscaped(t *testing.T) {
 	}
 	v := journey.Verdict{How: "at once", Mismatches: []equivalence.Mismatch{mismatch("2", 0, 1), mismatch("3", 1, 0)}}
 	var page strings.Builder
-	require.NoError(t, New(f, journey.Script{Steps: make([]journey.Step, 2)}, v).Write(&page))
+	require.NoError(t, newPage(f, journey.Script{Steps: make([]journey.Step, 2)}, v).Write(&page))
 	require.Contains(t, page.String(), `
 <tr class="wrong"><th>at once</th><td>7</td><td class="differs">&lt;1&gt;</td></tr>
 <tr><th>in the order 1, 2</th><td>7</td><td class="differs">2</td></tr>
@@ -43,7 +43,7 @@ func TestTheStatementsOfAnORMAreFoldedAroundTheRace(t *testing.T) {
 	}
 	f := explain.Finding{Statements: &narrative.Statements{OfRequests: statements}}
 	var written strings.Builder
-	require.NoError(t, New(f, journey.Script{Steps: make([]journey.Step, 2)}, journey.Verdict{}).Write(&written))
+	require.NoError(t, newPage(f, journey.Script{Steps: make([]journey.Step, 2)}, journey.Verdict{}).Write(&written))
 	page := html.UnescapeString(written.String())
 	require.Regexp(t, `(?s)<summary>20 statements<.*likely race.*likely race.*<summary>6 statements<`, page)
 	require.Contains(t, page, `likely race</b><details><summary><code>SELECT … FROM "users" WHERE "id" = 7</code>`)

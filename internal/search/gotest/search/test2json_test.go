@@ -1,4 +1,4 @@
-package test2json
+package search
 
 import (
 	"bytes"
@@ -11,18 +11,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/search/gotest/explain"
-	"github.com/windtunnel/windtunnel/internal/search/gotest/search"
 )
 
 func TestEachTestAndPackageEndsWithItsVerdict(t *testing.T) {
 	var out bytes.Buffer
-	require.NoError(t, Write(&out, search.Result{
-		Tests: []search.Searchable{
-			{Package: "a", Test: "TestPasses", Status: search.WasSearched, Runs: 5},
-			{Package: "b", Test: "TestAccepted", Status: search.HasFailed},
-			{Package: "a", Test: "TestFails/sub", Status: search.HasFailed},
-			{Package: "a", Test: "TestAlso", Status: search.HasFailed},
-			{Package: "c", Test: "TestSlow", Status: search.CouldNotRun, Reason: "too slow"},
+	require.NoError(t, WriteEvents(&out, Result{
+		Tests: []Searchable{
+			{Package: "a", Test: "TestPasses", Status: WasSearched, Runs: 5},
+			{Package: "b", Test: "TestAccepted", Status: HasFailed},
+			{Package: "a", Test: "TestFails/sub", Status: HasFailed},
+			{Package: "a", Test: "TestAlso", Status: HasFailed},
+			{Package: "c", Test: "TestSlow", Status: CouldNotRun, Reason: "too slow"},
 		},
 		Findings: []explain.Finding{
 			{Package: "a", Test: "TestFails/sub", Also: []string{"TestAlso"}, Key: "a.go:1", Message: "oversold"},
@@ -34,7 +33,7 @@ func TestEachTestAndPackageEndsWithItsVerdict(t *testing.T) {
 	var actions []string
 	output := map[string]string{}
 	for line := range strings.Lines(out.String()) {
-		var e event
+		var e jsonEvent
 		require.NoError(t, json.Unmarshal([]byte(line), &e))
 		name := strings.TrimSpace(e.Package + " " + e.Test)
 		output[name] += e.Output
