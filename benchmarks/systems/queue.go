@@ -21,7 +21,7 @@ type (
 		Key     string
 		Headers map[string]string
 		Body    []byte
-		Made    time.Time
+		Made    int64 // in Unix nanoseconds
 	}
 	batch struct {
 		Topic   string
@@ -64,7 +64,7 @@ func connectProducer(env core.Env, node *rpc.Node, client int) func(context.Cont
 		b, key := batch{Topic: topic}, fmt.Sprint("order-", i)
 		for range batchSize {
 			headers := map[string]string{"type": "order", "version": "2"}
-			b.Records = append(b.Records, record{key, headers, make([]byte, 60), env.Wall()})
+			b.Records = append(b.Records, record{key, headers, make([]byte, 60), env.Wall().UnixNano()})
 		}
 		at, err := appendMethod.Call(ctx, node, head, b)
 		if err != nil {

@@ -108,23 +108,22 @@ func Nightly(t testing.TB) {
 
 func skipBelowSystem(t testing.TB) {
 	t.Helper()
-	if effort() < system {
-		deferIfAsked(t)
-	}
+	deferIf(t, effort() < system)
 	skipBelow(t, system)
 }
 
-// deferIfAsked skips the test, and leaves it to a later step, if CI has asked for that.
-func deferIfAsked(t testing.TB) {
+// deferIf leaves a test that cannot run here to a later step, if CI has asked for that. It reports whether it has. The
+// caller skips the test.
+func deferIf(t testing.TB, cannotRun bool) bool {
 	t.Helper()
 	path := os.Getenv(deferredVariable)
-	if path == "" {
-		return
+	if !cannotRun || path == "" {
+		return false
 	}
 	if err := appendLine(path, packageFolder+"\t"+t.Name()); err != nil {
 		t.Fatalf("defer the test: %v", err)
 	}
-	t.Skipf("a later step runs it")
+	return true
 }
 
 func appendLine(path, line string) error {
@@ -140,8 +139,8 @@ func appendLine(path, line string) error {
 // Root marks a test that needs the rights of root.
 func Root(t testing.TB) {
 	t.Helper()
+	deferIf(t, os.Geteuid() != 0)
 	if os.Geteuid() != 0 {
-		deferIfAsked(t)
 		t.Skipf("it needs the rights of root")
 	}
 }

@@ -11,14 +11,13 @@ import (
 // Installed ends a test if something was not found: the test fails in CI, and skips itself elsewhere.
 func Installed(t testing.TB, what string, found bool) {
 	t.Helper()
-	if found {
-		return
-	}
-	deferIfAsked(t)
-	if os.Getenv("CI") != "" && effort() > quick {
+	isDeferred := deferIf(t, !found)
+	if !found && !isDeferred && os.Getenv("CI") != "" && effort() > quick {
 		t.Fatalf("%s is not installed, and CI must run this test", what)
 	}
-	t.Skipf("%s is not installed", what)
+	if !found {
+		t.Skipf("%s is not installed", what)
+	}
 }
 
 // Program marks a test that needs one of some programs, at any level of WINDTUNNEL_EFFORT. A name may be a pattern for
