@@ -42,8 +42,8 @@
 //
 // Under -race, the goroutines of a World are hidden from the detector except while they run a task's own code. Locks,
 // signals, contexts and Go announce their order by a detector.Edge. A report whose access lies within a call of package
-// sim or check is discarded, so a new method needs nothing to be correct. The functions that most steps call are marked
-// go:norace, because even an access that the detector ignores costs a call of it.
+// sim or check is discarded, so a new method needs nothing to be correct. The functions that most steps call have the
+// directive go:norace, because even an access that the detector ignores costs a call of it.
 //
 //simvet:outside it is the World
 package sim

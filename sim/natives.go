@@ -18,8 +18,6 @@ import (
 // loop may call an Env.
 //
 //go:norace
-//
-//go:norace
 func (w *World) checkCaller() {
 	w.heartbeat.exitIfAborted()
 	g := goroutines.Self()

@@ -125,7 +125,7 @@ func TestEachFileThatGoTestCompilesIsInstrumented(t *testing.T) {
 }
 
 func TestOverlayFromGoEnvIsSearchedCoveredAndConfirmed(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t) // It compiles the standard library once more.
 	enterHall(t, sourceTree{
 		"seat/a.go": harmlessSeat, "racy.txt": racySeat, "test.txt": seatTest,
 		"own.json": `{"Replace": {"seat/a.go": "racy.txt", "seat/a_test.go": "test.txt"}}`,
@@ -164,7 +164,7 @@ func replaysWithNewestGo(t *testing.T, folder, message string) {
 // The test turns off the confirmation with plain go test, for which each Go release would compile its standard library
 // once more.
 func TestASearchWorksWithEachSupportedGoRelease(t *testing.T) {
-	need.Compiler(t)
+	need.Nightly(t) // It compiles the standard library once more.
 	for _, release := range gotool.Releases() {
 		t.Run(release, func(t *testing.T) {
 			t.Setenv("GOTOOLCHAIN", release)

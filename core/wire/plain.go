@@ -21,11 +21,13 @@ import (
 //
 // The fields of a struct are numbered from 1 in the order of their declaration, so a new version of a message must
 // add its fields at the end; [Compatible] checks that. Plain uses reflection, and is slower than a Fields method.
-func Plain[T any](v *T) Message { return plainMessage(reflect.ValueOf(v).Elem()) }
-
-func plainMessage(v reflect.Value) Message {
-	value := &plainValue{plainTypeOf(v.Type()), v}
-	return value.message()
+func Plain[T any](v *T) Message {
+	value := reflect.ValueOf(v).Elem()
+	p, err := plainTypeOf(value.Type())
+	if err != nil {
+		panic(err)
+	}
+	return (&plainValue{p, value}).message()
 }
 
 // plainValue is an addressable value with its encoding.

@@ -41,17 +41,16 @@ const (
 // plainTypes has the *plainType of each reflect.Type that Plain has accepted.
 var plainTypes sync.Map //simvet:allow a cache of facts about the binary, which are the same in every World
 
-// plainTypeOf panics if values of the type cannot be encoded.
-func plainTypeOf(t reflect.Type) *plainType {
+// plainTypeOf is describePlain for the type of a message, with a cache.
+func plainTypeOf(t reflect.Type) (*plainType, error) {
 	if known, ok := plainTypes.Load(t); ok {
-		return known.(*plainType)
+		return known.(*plainType), nil
 	}
 	p, err := describePlain(t, t.String(), map[reflect.Type]*plainType{})
-	if err != nil {
-		panic(err)
+	if err == nil {
+		plainTypes.Store(t, p)
 	}
-	plainTypes.Store(t, p)
-	return p
+	return p, err
 }
 
 func hasFields(t reflect.Type) bool {

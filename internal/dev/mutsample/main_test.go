@@ -15,6 +15,7 @@ import (
 
 func TestEachMutantGetsItsOutcome(t *testing.T) {
 	need.Long(t)
+	need.Program(t, "sh")
 	var out strings.Builder
 	// size is the number of mutants to sample.
 	o := options{
@@ -39,6 +40,7 @@ func TestEachMutantGetsItsOutcome(t *testing.T) {
 // Tests that fail without a mutant would seem to catch every mutant.
 func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
 	need.Long(t)
+	need.Program(t, "sh")
 	root := t.TempDir()
 	require.NoError(t, os.CopyFS(root, os.DirFS("testdata/toy")))
 	broken := "package bank\n\nimport \"testing\"\n\nfunc TestBroken(t *testing.T) { t.Fail() }\n"
@@ -51,6 +53,7 @@ func TestTestsThatFailWithoutAMutantAreRefused(t *testing.T) {
 func TestAnEndlessLoopIsEnded(t *testing.T) {
 	need.Unix(t)
 	need.Long(t)
+	need.Program(t, "sh")
 	s := suite{binary: "sh"}
 	result, err := s.run(t.Context(), time.Second, activeVariable+"=0", "-c", "while :; do :; done")
 	require.NoError(t, err)

@@ -14,6 +14,7 @@ import (
 // While the host waits for a node, the watchdog measures how long the node's process is blocked in real time.
 func TestTheSleepOfAnAwaitedNodeIsMeasured(t *testing.T) {
 	need.Long(t)
+	need.Program(t, "cat")
 	blocked := exec.CommandContext(t.Context(), "cat")
 	blocked.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	input, err := blocked.StdinPipe()
