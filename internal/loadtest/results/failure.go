@@ -2,7 +2,6 @@ package results
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -111,7 +110,7 @@ func (a *Answer) String() string {
 
 // StatusLine returns the status with its standard text, such as "404 Not Found".
 func (a *Answer) StatusLine() string {
-	return strings.TrimSpace(fmt.Sprint(a.Status, " ", http.StatusText(int(a.Status))))
+	return strings.TrimSpace(fmt.Sprint(a.Status, " ", statusTexts[int(a.Status)]))
 }
 
 func (c *Content) text() string {
