@@ -17,12 +17,13 @@ import (
 // Both get one core: a bubble on several cores wastes time by waking them.
 func measureSystems(s settings) (figures []figure, _ error) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	const runs = 100 // the least of a turn, as in a call of simtest.Check
 	for _, system := range systems.All() {
 		results, err := takeTurns(s,
-			contestant{name: system.Name + " in a World", run: afterCollection(campaigns(system))},
-			contestant{name: system.Name + " in a bubble", run: afterCollection(bubbles(s.test, system))})
+			contestant{name: "World", run: afterCollection(campaigns(system)), least: runs},
+			contestant{name: "bubble", run: afterCollection(bubbles(s.test, system)), least: runs})
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s: %w", system.Name, err)
 		}
 		figures = append(figures,
 			rate(fmt.Sprintf("%s: runs of %v a CPU second", system.Name, systems.Length), results[0]),
@@ -39,11 +40,11 @@ func afterCollection(run func(int) (time.Duration, error)) func(int) (time.Durat
 	}
 }
 
-// campaigns returns a function that searches the next n seeds of a system, as package simtest does.
+// campaigns returns a function that searches n new seeds of a system, as package simtest does.
 func campaigns(system systems.System) func(n int) (time.Duration, error) {
-	c := explore.Campaign{Scenarios: []explore.Scenario{check.Scenario(system.Name, system.Simulate)}, Base: 1}
+	c := explore.Campaign{Scenarios: []explore.Scenario{check.Scenario(system.Name, system.Simulate)}}
 	return func(n int) (time.Duration, error) {
-		c.First, c.Seeds = c.First+c.Seeds, n
+		c.Base, c.Seeds = c.Base+1, n
 		reports, err := c.Explore(context.Background())
 		if err == nil && len(reports[0].Found) > 0 {
 			err = errors.New(reports[0].Found[0].Outcome.Failure.Message)
