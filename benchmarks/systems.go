@@ -2,8 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
+	cryptorand "crypto/rand"
+	"encoding/binary"
 	"fmt"
+	"io"
+	"math/rand/v2"
 	"runtime"
 	"testing"
 	"time"
@@ -42,12 +45,18 @@ func afterCollection(run func(int) (time.Duration, error)) func(int) (time.Durat
 
 // campaigns returns a function that searches n new seeds of a system, as package simtest does.
 func campaigns(system systems.System) func(n int) (time.Duration, error) {
-	c := explore.Campaign{Scenarios: []explore.Scenario{check.Scenario(system.Name, system.Simulate)}}
+	c := explore.Campaign{Scenarios: []explore.Scenario{check.Scenario(system.Name, func(r *check.Run) {
+		var seed [32]byte // Raft draws its election timeouts from crypto/rand.
+		binary.LittleEndian.PutUint64(seed[:], check.DrawSeed(r, "crypto/rand"))
+		cryptorand.Reader = rand.NewChaCha8(seed)
+		system.Simulate(r)
+	})}}
 	return func(n int) (time.Duration, error) {
+		defer func(before io.Reader) { cryptorand.Reader = before }(cryptorand.Reader)
 		c.Base, c.Seeds = c.Base+1, n
 		reports, err := c.Explore(context.Background())
-		if err == nil && len(reports[0].Found) > 0 {
-			err = errors.New(reports[0].Found[0].Outcome.Failure.Message)
+		if err == nil && reports[0].Passed != n {
+			err = fmt.Errorf("only %d of %d runs from the seed %d have passed", reports[0].Passed, n, c.Base)
 		}
 		return 0, err
 	}
