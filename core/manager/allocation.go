@@ -177,8 +177,11 @@ func (m *Manager) release(a *attempt) {
 
 // workerOf returns the worker of an attempt, or nil if it is not registered.
 func (m *Manager) workerOf(a *attempt) *member {
-	if x := m.members.find(a.shard.Worker); x != nil && a.assignedTo(x) {
-		return x
+	if a.workerIndex >= len(m.members) || m.members[a.workerIndex].name != a.shard.Worker {
+		a.workerIndex, _ = m.members.search(a.shard.Worker)
+	}
+	if a.workerIndex < len(m.members) && a.assignedTo(m.members[a.workerIndex]) {
+		return m.members[a.workerIndex]
 	}
 	return nil
 }

@@ -114,6 +114,7 @@ type attempt struct {
 	share           *share
 	stream          stats.Stream
 	shard           protocol.Shard
+	workerIndex     int // where its worker was last found in Manager.members, which saves most searches
 	origin          origin
 	state           attemptState
 	rules           *attemptRules // checks the attempt's invariants in simulated runs; nil in production
