@@ -35,6 +35,8 @@ type env struct {
 	rules    []*nodeRules     // the invariants and obligations that the node has declared
 	unmet    *strings.Builder // collects the description of a broken obligation; otherwise nil
 	spurious spuriousWakeUp
+	// unchangedStep is the latest step after which the rules need no check; see nodeRules.Unchanged.
+	unchangedStep uint64
 
 	returned    bool // its boot task has returned
 	afterReturn func()

@@ -92,6 +92,10 @@ func (r *nodeRules) FailRule(key, name, values string) {
 	}
 }
 
+// Unchanged says that the running step has changed nothing that the node's rules read, so they are not checked after
+// it. The load tester's worker calls it, which wakes every few milliseconds only to read its clock.
+func (r *nodeRules) Unchanged() { r.env.unchangedStep = r.env.world.step }
+
 func (r *nodeRules) describeBroken(name string, stack []uintptr) string {
 	return fmt.Sprintf("sim: the rule %q does not hold in step %d, of %s: at %s",
 		name, r.env.world.step, r.env.lane().Name(), describeCalls(stack))
@@ -167,14 +171,14 @@ func (r *nodeRules) hasReturned() bool {
 
 // checkRules is called at the end of each step of a node that has rules.
 func (t *task) checkRules() {
-	e, ended := t.env, false
+	e, ended, isUnchanged := t.env, false, t.env.unchangedStep == t.env.world.step
 	// e.spurious records that the simulator has woken a loop for no reason, to check that it finds nothing to do.
 	if e.spurious.task != t {
 		e.spurious = spuriousWakeUp{} // This step may have given the loop real work.
 	}
 	for _, r := range e.rules {
 		r.ended = r.ctx.Err() != nil
-		if !r.ended && e.world.failure == nil {
+		if !r.ended && e.world.failure == nil && !isUnchanged {
 			r.check(t)
 			r.ended = r.hasReturned() && len(r.owed) == 0
 		}

@@ -23,6 +23,7 @@ type Rules struct {
 type simulator interface {
 	FailRule(key, name, values string)
 	DescribeLateLoop(at core.Instant) string
+	Unchanged()
 }
 
 // NewRules is like core.NewRules. It returns nil in production.
@@ -55,6 +56,9 @@ func (r *Rules) AssertWakesBy(at core.Instant, name, subject string) {
 		s.FailRule("", name, subject+": "+s.DescribeLateLoop(at))
 	}
 }
+
+// Unchanged says that the running step has changed nothing that the rules of its node read, which saves their check.
+func (r *Rules) Unchanged() { r.Rules.(simulator).Unchanged() }
 
 // makeRelative replaces each instant with its distance from now, because the origin of a node's clock means nothing.
 func (r *Rules) makeRelative(values []any) {
