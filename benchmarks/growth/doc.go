@@ -1,5 +1,5 @@
 // Package growth times each feature at its usual size and at ten times that, and names each cost that grows more than
-// twenty times. It has only tests, which need Linux. ../costs.md explains the table that they print.
+// eighteen times. It has only tests, which need Linux. ../costs.md explains the table that they print.
 //
 //	WINDTUNNEL_EFFORT=full go test -v ./growth                             every row
 //	WINDTUNNEL_EFFORT=full go test -v ./growth -run 'TestGrowth/run/rows'  one row

@@ -15,7 +15,7 @@ import (
 )
 
 // A measurement is repeated because a busy machine slows some of them.
-var rounds = flag.Int("rounds", 5, "how often a row is measured before its growth counts as too high")
+var rounds = flag.Int("rounds", 7, "how often a row is measured before its growth counts as too high")
 
 // row is one feature, and one dimension in which its input grows.
 type row struct {

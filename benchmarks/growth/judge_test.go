@@ -13,7 +13,7 @@ const (
 	factor = 10 // the size of the large input divided by the usual size
 	// maxGrowth is how many times a cost may grow when its input grows by factor. A linear cost has up to 15, because
 	// a large input misses more caches, and a quadratic one has 100.
-	maxGrowth = 20
+	maxGrowth = 18
 
 	// Two costs that differ by less than this share, plus one of the constants below, are equal within noise.
 	noiseShare  = 0.05
@@ -116,13 +116,13 @@ func TestNoiseFailsNoLinearCostAndPassesNoQuadraticOne(t *testing.T) {
 			return cost{cpu: time.Duration(seconds * (1 + random.Float64()/2) * float64(time.Second))}
 		}
 		for range 1000 {
-			c := judge(5, maxGrowth, func() costs { return costs{1000, cost{}, noisy(1), noisy(growth)} })
+			c := judge(7, maxGrowth, func() costs { return costs{1000, cost{}, noisy(1), noisy(growth)} })
 			n += len(c.excess(maxGrowth))
 		}
 		return n
 	}
 	assert.Zero(t, failures(15))
-	assert.Equal(t, 1000, failures(31))
+	assert.Equal(t, 1000, failures(28))
 }
 
 func TestNoiseIsNoGrowth(t *testing.T) {
