@@ -7,49 +7,6 @@ import "github.com/windtunnel/windtunnel/core/wire"
 // explain the fields.
 
 // Fields implements wire.Message.
-func (b *Books) Fields(c *wire.Coder) {
-	wire.Nested(c, 1, &b.Applied)
-	for i := range b.Unwindowed {
-		wire.Nested(c, 2+i, &b.Unwindowed[i]) // 2 to 6; 7 to 9 are reserved for future reasons
-	}
-	c.Uint64(10, &b.Late)
-	wire.Nested(c, 11, &b.Lateness)
-	c.Uint64(12, &b.Evicted)
-	wire.List(c, 13, &b.Accounts)
-	for i := range b.Results {
-		c.Uint64(20+i, &b.Results[i])
-	}
-}
-
-// Fields implements wire.Message.
-func (a *Account) Fields(c *wire.Coder) {
-	wire.Nested(c, 1, &a.Stream)
-	wire.Nested(c, 2, &a.Source)
-	c.Uint64(3, &a.Last)
-	wire.Nested(c, 4, &a.Applied)
-	c.Uint64(5, &a.Position)
-	c.Bool(6, &a.Final)
-	c.Bool(7, &a.Closed)
-	c.String(8, &a.Broken)
-	c.Uint64(9, &a.RefusedEntries)
-	c.Bool(10, &a.Answered)
-	wire.Nested(c, 11, &a.Refused)
-	c.Uint64(12, &a.Unknown)
-	c.Bool(13, &a.Uncounted)
-	c.Uint64(14, &a.Covered)
-	c.Uint64(15, &a.Expected)
-	c.Uint64(16, &a.Merged)
-}
-
-// Fields implements wire.Message.
-func (t *Total) Fields(c *wire.Coder) {
-	c.String(1, &t.Datacenter)
-	c.String(2, &t.Workflow)
-	wire.Nested(c, 3, &t.Unwindowed)
-	wire.Nested(c, 4, &t.Tally)
-}
-
-// Fields implements wire.Message.
 func (r *Reconciliation) Fields(c *wire.Coder) {
 	wire.Nested(c, 1, &r.Sum)
 	wire.List(c, 2, &r.Lines)

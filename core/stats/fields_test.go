@@ -42,13 +42,9 @@ func decodesAsEncoded[T any, P interface {
 }
 
 func TestEveryFieldOfEveryMessageIsEncoded(t *testing.T) {
-	decodesAsEncoded[Books](t)
 	decodesAsEncoded[Config](t)
 	decodesAsEncoded[Entry](t)
 	decodesAsEncoded[Reconciliation](t)
-	decodesAsEncoded[Slot](t)
-	decodesAsEncoded[Statement](t)
-	decodesAsEncoded[Total](t)
 	decodesAsEncoded[Window](t)
 	decodesAsEncoded[window](t)
 	// RestoreCollector computes the fields that are omitted.

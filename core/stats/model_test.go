@@ -2,6 +2,7 @@ package stats
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -201,7 +202,7 @@ func (m *model) applyAll(t require.TestingT, r report) {
 		var e Entry
 		require.NoError(t, wire.Unmarshal(b, &e))
 		got := m.underTest.Apply(&e, w.source, m.clock.At(m.now))
-		key := string(wire.Marshal(&Slot{Stream: e.Stream, N: e.N}))
+		key := fmt.Sprint(e.Stream, " ", e.N)
 		if got.Result.Taken() {
 			require.False(t, m.taken[key], "%v %d was taken twice", e.Stream, e.N)
 			m.taken[key] = true

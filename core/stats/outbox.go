@@ -3,8 +3,6 @@ package stats
 import (
 	"fmt"
 	"time"
-
-	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // OutboxConfig names the stream of an Outbox, and bounds its entries.
@@ -125,11 +123,4 @@ type Statement struct {
 	Stream     Stream
 	Cumulative Counts
 	Position   uint64
-}
-
-// Fields implements wire.Message.
-func (s *Statement) Fields(c *wire.Coder) {
-	wire.Nested(c, 1, &s.Stream)
-	wire.Nested(c, 2, &s.Cumulative)
-	c.Uint64(3, &s.Position)
 }

@@ -257,21 +257,6 @@ func TestEveryMessageRoundTripsThroughItsEncoding(t *testing.T) {
 			require.Equal(t, b, wire.Marshal(&back))
 			require.Equal(t, w.Counts(), back.Counts())
 		}
-		accounting := m.underTest.Books()
-		var back Books
-		require.NoError(t, wire.Unmarshal(wire.Marshal(&accounting), &back))
-		require.Equal(t, wire.Marshal(&accounting), wire.Marshal(&back))
-		require.Equal(t, accounting.Accounts, back.Accounts)
-		require.Equal(t, accounting.Results, back.Results)
-		for _, total := range m.underTest.Totals() {
-			var again Total
-			require.NoError(t, wire.Unmarshal(wire.Marshal(&total), &again))
-			require.Equal(t, total.Tally.Counts, again.Tally.Counts)
-		}
-		statement := m.workers[0].workerOutbox.Statement()
-		var same Statement
-		require.NoError(t, wire.Unmarshal(wire.Marshal(&statement), &same))
-		require.Equal(t, statement, same)
 		var source Source
 		require.NoError(t, wire.Unmarshal(wire.Marshal(&m.workers[1].source), &source))
 		require.Equal(t, "w~1", source.String())

@@ -10,8 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 	"pgregory.net/rapid"
-
-	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // anySlot generates a Slot: the cumulative counts of a stream as of its entry N.
@@ -32,9 +30,6 @@ func TestJoiningSlotsIsCommutativeAssociativeAndIdempotent(t *testing.T) {
 		require.Equal(t, a.Join(b).Join(c), a.Join(b.Join(c)))
 		require.Equal(t, a, a.Join(a))
 		require.Equal(t, max(a.N, b.N), a.Join(b).N)
-		var back Slot
-		require.NoError(t, wire.Unmarshal(wire.Marshal(&a), &back))
-		require.Equal(t, a, back)
 	})
 }
 

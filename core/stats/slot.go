@@ -3,8 +3,6 @@ package stats
 import (
 	"cmp"
 	"slices"
-
-	"github.com/windtunnel/windtunnel/core/wire"
 )
 
 // Slot is a stream's cumulative counts up to and including its entry with the sequence number N.
@@ -22,13 +20,6 @@ func (s Slot) Join(t Slot) Slot {
 		return t
 	}
 	return s
-}
-
-// Fields implements wire.Message.
-func (s *Slot) Fields(c *wire.Coder) {
-	wire.Nested(c, 1, &s.Stream)
-	c.Uint64(2, &s.N)
-	wire.Nested(c, 3, &s.Counts)
 }
 
 func (c Counts) compare(d Counts) int {
