@@ -267,6 +267,7 @@ func (d *driver) checkpoint() {
 		default:
 			changes = d.records.Checkpoint(d.job, d.now())
 			d.env.Note(fact.Stored{Job: d.ID, Number: d.records.Number})
+			d.rules.storing()
 		}
 	})
 	d.writer.Put(changes, func() {

@@ -200,6 +200,14 @@ func (r *driverRules) stepped(l queuedEvent, effects *job.Effects) {
 	}
 }
 
+// storing is called when the job is encoded for the ledger. It checks one checkpoint in eight, and those of a job that
+// is being stopped or has ended. Checking all would take an eighth of a run's time.
+func (r *driverRules) storing() {
+	if r != nil && (r.d.records.Number%8 == 5 || r.d.view.Load().Stage >= job.Stopping) {
+		r.d.job.CheckStored(r.Rules)
+	}
+}
+
 // fulfilled is called when a promise is fulfilled.
 func (r *driverRules) fulfilled(p promise) {
 	if r != nil {
@@ -210,9 +218,12 @@ func (r *driverRules) fulfilled(p promise) {
 // oweNotice registers the obligation to send a notice to its manager. after is the event that led to the decision.
 func (r *driverRules) oweNotice(n notice, after job.Event) {
 	d, name := r.d, "the leading manager is sent each opened share with its newest plan"
-	if n.Extensions > 0 {
+	switch {
+	case n.Extensions > 0:
 		name = "the leading manager is sent the newest deadline"
-	} else if n.Workflow == "" {
+	case n.GivenUp:
+		name = "the leading manager is sent each share that is given up"
+	case n.Workflow == "":
 		name = "the leading manager is sent the end of a job"
 	}
 	r.notices[n] = false
@@ -229,9 +240,13 @@ func (r *driverRules) oweNotice(n notice, after job.Event) {
 // confirmed records which notices a manager has received, once it has responded to a call.
 func (r *driverRules) confirmed(c duty.Call) {
 	for _, x := range r.d.members.managers {
-		knows := func(workflow string, changes int) {
+		knows := func(workflow string, changes int, isGivenUp bool) {
 			decision := job.Decision{Datacenter: x.datacenter, Workflow: workflow, Changes: changes}
 			r.notices[notice{decision, x.incarnation}] = true
+			if isGivenUp {
+				decision.Changes, decision.GivenUp = 0, true
+				r.notices[notice{decision, x.incarnation}] = true
+			}
 		}
 		knowsDeadline := func() {
 			if decision, isExtended := r.d.job.DeadlineFor(x.datacenter); isExtended {
@@ -245,16 +260,16 @@ func (r *driverRules) confirmed(c duty.Call) {
 		case *protocol.Extend, *protocol.Dispatch:
 			knowsDeadline()
 		case *protocol.JobEnd:
-			knows("", 0)
+			knows("", 0, false)
 		case *protocol.Open:
-			knows(in.Workflow, len(in.Changes))
+			knows(in.Workflow, len(in.Changes), in.GivenUp)
 		case *protocol.Adopt:
 			if in.Manager != x.incarnation {
 				continue
 			}
 			for i := range in.Shares { // A manager ignores the adoption of a job that it knows.
 				if s := &in.Shares[i]; len(s.Attempts) > 0 && in.Manager != r.first[x.datacenter] {
-					knows(s.Workflow.Name, len(s.Workflow.Plan.Changes))
+					knows(s.Workflow.Name, len(s.Workflow.Plan.Changes), s.GivenUp)
 					knowsDeadline()
 				}
 			}

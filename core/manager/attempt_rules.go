@@ -148,6 +148,9 @@ func (r *attemptRules) check() {
 		if sent, all := has.Value(duty.HasChanges), len(a.share.planChanges()); sent < int64(all) {
 			r.Fail("a worker is sent the newest plan", "%v has %d changes, expected %d", a, sent, all)
 		}
+		if a.share.givenUp.Load() && !has.Has(duty.GivenUp) {
+			r.Fail("a worker is sent that its share is given up", "%v has no request that says so", a)
+		}
 	}
 }
 

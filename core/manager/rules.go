@@ -61,6 +61,7 @@ func (r *rules) beliefs() {
 		for _, s := range j.shares {
 			share := e.Share(j.id, s.workflow.Name)
 			e.Believes(share, duty.Opened, s.opened)
+			e.Believes(share, duty.GivenUp, s.givenUp.Load())
 			e.BelievesUpTo(share, duty.Changes, int64(len(s.planChanges())))
 			e.BelievesUpTo(share, duty.HasResult, int64(s.result.taken))
 			for _, a := range s.attempts {
@@ -158,6 +159,9 @@ func (r *rules) checkJobs() {
 		if !j.ended() && (j.term != m.term || j.gateBoot != m.gateBoot) {
 			r.Fail("an active job is of this term and gate", "%v has term %d and gate boot %d, expected %d and %d", j,
 				j.term, j.gateBoot, m.term, m.gateBoot)
+		}
+		if !j.ended() && m.stops.orders.Load().Stops(j.id, j.owner.Load()) {
+			r.Fail("a job ends when its cancellation is known", "%v has an order to stop", j)
 		}
 		if !j.ended() {
 			r.AssertWakesBy(j.abandonedAt(m), "a timer ends a job that its gate has abandoned", j.id)
@@ -297,6 +301,7 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 			r.Fail("a confirmed end of an attempt is kept", "expected that %v is over; found %v", in.Stream, a)
 		}
 	case *protocol.WorkerHeartbeat:
+		r.checkReply(reply.(*protocol.ManagerReply))
 		if !reply.(*protocol.ManagerReply).Unknown {
 			r.checkShutdown(in.Worker, in.Leaving)
 		}
@@ -304,6 +309,19 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 		if x := r.checkShutdown(in.Worker, in.Leaving); x != nil {
 			r.registered(x, in)
 		}
+	}
+}
+
+// checkReply checks that the reply to a worker's heartbeat has all that restrains the worker.
+func (r *rules) checkReply(reply *protocol.ManagerReply) {
+	m := r.m
+	if level := max(m.gauge.Level(), m.pressure.Level(), m.gateLevel); reply.Level != level {
+		r.Fail("workers get the highest level of their manager and its gate", "they get %v, expected %v", reply.Level,
+			level)
+	}
+	if orders := m.stops.orders.Load(); reply.Stops != orders {
+		r.Fail("workers get the cancellations that their manager keeps", "they get %d, expected %d",
+			len(reply.Stops.All()), len(orders.All()))
 	}
 }
 
@@ -377,7 +395,7 @@ func (r *rules) oweOpen(j *job, in *protocol.Open) {
 			}
 			s := j.share(in.Workflow)
 			return j.forgotten() || s == nil && !j.partial ||
-				s != nil && s.opened && len(s.planChanges()) >= len(in.Changes)
+				s != nil && s.opened && len(s.planChanges()) >= len(in.Changes) && (s.givenUp.Load() || !in.GivenUp)
 		},
 		Served: func() bool { return j != nil && j.share(in.Workflow) == nil },
 	})

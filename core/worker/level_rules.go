@@ -78,7 +78,11 @@ func (r *rules) gathered(now core.Instant, chosen []*attempt, full bool) {
 	}
 	isOverdue := l.highest < backpressure.Reject && now.Sub(l.lastReport) >= windowsBetween[l.highest]*window
 	for _, a := range r.w.attempts {
-		if isOverdue && !full && !slices.Contains(chosen, a) && a.outbox.Sendable(time.Duration(now)) {
+		switch {
+		case full || slices.Contains(chosen, a) || !a.outbox.Sendable(time.Duration(now)):
+		case a.hasEnded():
+			r.Fail("no level withholds the last entries of an attempt", "%v has entries at %v", a, l.highest)
+		case isOverdue:
 			r.Fail("a worker withholds entries only for a level", "%v has entries, %v after the last report at %v", a,
 				now.Sub(l.lastReport), l.highest)
 		}

@@ -23,6 +23,9 @@ type rules struct {
 
 	attempts []*watched // An attempt stays listed until the worker's first sleep after it has forgotten the attempt.
 	refused  []*lease   // leases not renewed for lack of a gate, since the last acknowledged heartbeat
+	// The attempts that the latest reply of the manager has cancelled, and those whose cancellation the heartbeat task
+	// has passed on, because it makes its next call.
+	cancelled, mustStop []*attempt
 }
 
 // watched is an attempt with its claims, the facts about it that follow from the messages really sent and received.
@@ -75,7 +78,7 @@ func (r *rules) beliefs() {
 		if a.stream != streamOpen {
 			continue
 		}
-		isOrdered := e.HasOrderFor(a.run.Stream.Job) || a.claims.Has(duty.Stopped)
+		isOrdered := e.HasOrderFor(a.run.Stream.Job) || a.claims.Has(duty.GivenUp)
 		e.Believes(job, duty.Stopped, a.state == stateStopping && a.cause == nil && !isOrdered)
 		if a.outbox.Done() && !r.isOld(a.attempt) {
 			e.BelievesUpTo(a.claims, duty.HasEntry, a.claims.Value(duty.Sent))
@@ -103,6 +106,9 @@ func (r *rules) check() {
 			}
 			if w.tombstones.jobHasEnded(a.run.Stream.Job) {
 				r.Fail("no load of an ended job runs", "%v belongs to a job with a tombstone", a)
+			}
+			if slices.Contains(r.mustStop, a) {
+				r.Fail("a worker obeys the cancellations in a reply", "%v has been cancelled", a)
 			}
 			if w.leaving.Begun() {
 				r.AssertWakesBy(w.shutdownAt.Add(w.config.StopWithin/2),
@@ -232,6 +238,7 @@ func (r *rules) calling(c duty.Call) {
 		r.tellsEnd(in.Stream, false)
 	case *protocol.WorkerHello, *protocol.WorkerHeartbeat:
 		r.level.calling()
+		r.mustStop = r.cancelled
 		for _, x := range r.refused {
 			if !errors.Is(x.cause(), errNoGate) {
 				r.Fail("a lease that ends for lack of a gate says so", "its cause is %q, expected %q", x.cause(),
@@ -266,6 +273,9 @@ func (r *rules) returned(c duty.Call) {
 		r.refused = slices.Clone(r.w.leases.held)
 	case is && c.Err == nil && r.calls.Leader.Value(duty.Acknowledged) == int64(c.Sent):
 		r.refused = nil
+		r.cancelled = slices.DeleteFunc(slices.Clone(r.w.attempts), func(a *attempt) bool {
+			return !reply.Stops.Stops(a.run.Stream.Job, a.run.Owner)
+		})
 		r.level.acknowledged(reply.Level, r.w.commands.Refused.Load())
 	}
 }
@@ -302,6 +312,9 @@ func (r *rules) responding(request, reply wire.Message, err error) {
 			confirmed := r.calls.Attempt(in.Stream).Value(duty.Changes)
 			if has := len(*a.changes.offered.Load()); int64(has) < confirmed {
 				r.Fail("a worker keeps a confirmed plan", "%v has %d changes, expected at least %d", a, has, confirmed)
+			}
+			if until := core.Instant(a.deadline.Load()); in.GivenUp && a.state == stateRunning && until > w.env.Now() {
+				r.Fail("a worker stops the load that is given up", "%v may send until %v", a, until)
 			}
 		}
 		if how := reply.(*protocol.Running); how.Ended {

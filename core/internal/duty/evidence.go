@@ -31,6 +31,7 @@ const (
 	Stopped
 	Cancelled
 	Opened
+	GivenUp
 	Changes
 	Deadline
 	HasResult
@@ -60,6 +61,7 @@ var claimTexts = [claimCount]string{
 	Stopped:        "a job is to be stopped",
 	Cancelled:      "a job is cancelled",
 	Opened:         "the gate has opened a share",
+	GivenUp:        "the gate has given up a share",
 	Changes:        "a plan has this many changes",
 	Deadline:       "a job has this deadline",
 	HasResult:      "the gate has this result of a share",

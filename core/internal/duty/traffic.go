@@ -64,11 +64,12 @@ func (e *Evidence) received(request wire.Message) {
 	case *protocol.Stop:
 		e.Job(in.Job).prove(Stopped, true)
 	case *protocol.Run:
-		e.Attempt(in.Stream).prove(Stopped, in.GivenUp)
+		e.Attempt(in.Stream).prove(GivenUp, in.GivenUp)
 	case *protocol.JobEnd:
 		e.Job(in.Job).prove(Cancelled, in.State == protocol.JobCancelled)
 	case *protocol.Open:
 		e.Share(in.Job, in.Workflow).prove(Opened, true)
+		e.Share(in.Job, in.Workflow).prove(GivenUp, in.GivenUp)
 		e.Share(in.Job, in.Workflow).Raise(Changes, int64(len(in.Changes)))
 	case *protocol.Dispatch:
 		e.Share(in.Job, in.Workflow.Name).Raise(Changes, int64(len(in.Workflow.Plan.Changes)))
@@ -103,6 +104,7 @@ func (e *Evidence) receivedAdoption(in *protocol.Adopt) {
 		s := &in.Shares[i]
 		share := e.Share(in.Job, s.Workflow.Name)
 		share.prove(Opened, len(s.Attempts) > 0)
+		share.prove(GivenUp, s.GivenUp)
 		share.Raise(Changes, int64(len(s.Workflow.Plan.Changes)))
 		stream := stats.Stream{Job: in.Job, Workflow: s.Workflow.Name}
 		for _, a := range s.Attempts {
@@ -223,6 +225,7 @@ func (e *Evidence) runReturned(c Call, in *protocol.Run) {
 	claims.prove(Accepted, c.Err == nil)
 	claims.Raise(HasDeadline, int64(c.Sent.Add(in.Deadline)))
 	claims.Raise(HasChanges, int64(len(in.Plan.Changes)))
+	claims.prove(GivenUp, in.GivenUp)
 	claims.prove(Ended, how.Ended)
 	e.Peer(in.Incarnation).prove(Leaving, how.Ended && how.State == protocol.EndLeft)
 }

@@ -18,6 +18,7 @@ type Decision struct {
 	Workflow   string // the workflow whose load is to start; empty for the deadline or the end of the job
 	Changes    int    // the number of changes of that workflow's plan
 	Extensions uint32 // the number of extensions of the deadline
+	GivenUp    bool   // the workflow's load is to stop instead, while the job continues
 }
 
 // Decisions yields what the job's managers have to know now.
@@ -33,11 +34,13 @@ func (j *Job) Decisions() iter.Seq[Decision] {
 			case j.stage == Stopping, j.stage > Stopping && x.isOpened() && x.whyRefused == "":
 			case j.stage == Active && x.isOpened() && w.phase != phaseDecided:
 				d.Workflow, d.Changes = w.spec.Name, len(x.spec.Plan.Changes)
+			case j.stage == Active && x.isOpened():
+				d.Workflow, d.GivenUp = w.spec.Name, true
 			default:
 				continue
 			}
 			deadline, isExtended := j.DeadlineFor(x.datacenter)
-			if !yield(d) || isExtended && d.Workflow != "" && !yield(deadline) {
+			if !yield(d) || isExtended && d.Workflow != "" && !d.GivenUp && !yield(deadline) {
 				return
 			}
 		}
