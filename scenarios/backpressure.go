@@ -157,6 +157,9 @@ func slowMerger() *Scenario {
 		},
 		Body: func(s *Stage) {
 			s.slowDownCPU(topo.Gate)
+			if check.Draw(s.Run, "orders are lost or late", false, true) {
+				s.World.After(time.Second, "orders", (&aimer{stage: s}).hinderNewOrders())
+			}
 			for i := range s.Shape.Clients {
 				s.Client(i, func(env core.Env, c *client.Client) {
 					first := s.inSmallWindows("j-"+oneBased(i)+"-1", 3*time.Second)

@@ -13,6 +13,7 @@
 //	internal/invariant  what must hold, one file each, and the coverage states; SCENARIOS.md defines them
 //	internal/model      the reference model: what a user must observe; every run is compared with it
 //	internal/settle     says why a cluster has not recovered yet; every run ends with recovery and a probe job
+//	internal/fields     finds the fields of messages and of the ledger that no run has used
 //	internal/generate   draws jobs, job files and policies from all features, for the generated scenarios
 //	internal/harness    boots gates, managers, workers and clients, and has the target of job files
 //	internal/intercept  shows a scenario each blocking call of a role, so that it can aim a fault there
@@ -50,5 +51,6 @@
 // The scenario generated-sites injects faults at call sites, and generated-calls at each blocking call of a role (a
 // gate, manager, worker or client). generated-messages loses or delays the first message of a kind, so a rare message
 // is hit as often as a heartbeat. Some of its runs begin with a fixed sequence of faults from openings.go. Add such a
-// sequence if the search needs more than a few minutes for a known bug.
+// sequence if the search needs more than a few minutes for a known bug. generated-orders lets the gate stop or move
+// load for each reason that it has, and loses or delays the orders that follow. Add each new reason to its decisions.
 package scenarios

@@ -112,6 +112,7 @@ the faults of its script.
 Scenarios marked TCP also run on real nodes (".ci/run race"). A complete suite fails if a scenario never
 reaches one of its coverage states, or if one of its kinds of faults never takes effect. Its source has the states and
 the cluster. Every kind of message, and every blocking call of a role, must meet its faults.
+[Every field](scenarios/fields_test.go) must be sent, or stored and restored, and every order lost and overtaken.
 
 ## Verdicts
 

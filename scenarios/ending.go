@@ -14,6 +14,7 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/settle"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
 )
 
 // keySettled is the key of a failure in which the cluster does not return to the state that it would have without
@@ -35,6 +36,31 @@ func (s *Stage) endBySettling() {
 			}
 		})
 	})
+}
+
+// restartGateAndAsk restarts the leading gate after the other faults, and asks for the status of jobs that have ended.
+// So a gate restores the fields that a job gets only late, and the reference model checks what the gate then says.
+func (s *Stage) restartGateAndAsk(env core.Env, c *client.Client, jobs ...string) {
+	s.sleep(env, max(s.audit.Disturbed, s.World.FaultsEnd(), s.World.Now())-s.World.Now())
+	(&aimer{stage: s}).inject(aimedFault{kind: gateRestart}, place{})
+	for _, job := range jobs {
+		_, _ = s.audit.Status(env, c, job)
+	}
+}
+
+// drawLedger gives the gate a ledger and a long retention in some simulated runs. See mayRestartGate.
+func (s *Stage) drawLedger() {
+	if s.World != nil && check.Draw(s.Run, "the gate has a ledger", false, false, true) {
+		s.Shape.Disk = &memory.Faults{Latency: time.Millisecond}
+		s.Shape.Gate = chainGate(s.Shape.Gate, func(c *gate.Config) { c.Retention = 20 * time.Second })
+	}
+}
+
+// mayRestartGate restarts a gate that has a ledger.
+func (s *Stage) mayRestartGate(env core.Env, c *client.Client) {
+	if s.Shape.Disk != nil {
+		s.restartGateAndAsk(env, c)
+	}
 }
 
 // endFaults ends the faults of the World and of the scenario's script.

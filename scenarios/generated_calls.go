@@ -3,6 +3,7 @@ package scenarios
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -93,7 +94,7 @@ func drawCallsDeployment(s *Stage) {
 	shape.Manager = chainChanges(shape.Manager, func(_ *Stage, _ int, c *manager.Config) { c.StopWithin = stopWithin })
 	shape.Worker = chainWorker(shape.Worker, func(_ *Stage, c *worker.Config) {
 		c.StopWithin = stopWithin
-		c.ReadFiles = func(t load.Target) (load.Target, error) { return t, nil }
+		c.ReadFiles = readUploads
 	})
 	patient := shape.Client
 	shape.Client = func(c *client.Config) {
@@ -111,6 +112,15 @@ func drawCallsDeployment(s *Stage) {
 		messages: candidates{seenBy: map[string]int{}, oneIn: 24, left: 6, leftLate: 10},
 		copies:   candidates{seenBy: map[string]int{}, oneIn: 24, left: 6, leftLate: 10},
 	}
+}
+
+// readUploads implements worker.Config.ReadFiles.
+func readUploads(t load.Target) (load.Target, error) {
+	t.Uploads = slices.Clone(t.Uploads)
+	for i := range t.Uploads {
+		t.Uploads[i].Content = []byte(t.Uploads[i].Path)
+	}
+	return t, nil
 }
 
 // slowArchive is a gate's archive that needs a moment for each result, and fails for the first result of the visitor.
@@ -156,7 +166,7 @@ func (r *callsRun) startFaults() {
 		r.stage.World.After(recoveryAt, "aim", func() { r.inject(f, place{}) })
 	}
 	r.hasData = check.Draw(r.stage.Run, "the first job is large", false, true)
-	r.startScript()
+	r.startScript(r.play)
 	r.stage.Client(1, r.visit)
 }
 
@@ -314,5 +324,7 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	_, _ = session.Wait(ctx)
 	if r.usesFiles && ctx.Err() == nil { // The gate is still storing the result.
 		_, _ = model.ListResults(ctx, c, "", 0)
+		r.stage.sleep(env, 400*time.Millisecond)
+		r.stage.runTogether(env, c, []protocol.JobSpec{r.spec("after", shortJob, 1)})
 	}
 }

@@ -43,6 +43,11 @@ type generatedRun struct {
 	extraPause time.Duration
 	// slowReaders gives sessions a callback that cannot keep up, and closes them at the end of their job.
 	slowReaders bool
+	// rereads makes clients follow their jobs again after the end, from the first push.
+	rereads bool
+	// recovers says that the cluster has a ledger and retries quickly, so that the run may end with a restart of the
+	// gate. With keysOutliveJobs, the gate has forgotten the jobs by then, but not their idempotency keys.
+	recovers, keysOutliveJobs bool
 	// slowBegin is how long a client takes to add its subscriptions to a new session.
 	slowBegin time.Duration
 	// durations and margins are passed to generate.NewJobs, which draws the times of the jobs from them.
@@ -51,6 +56,8 @@ type generatedRun struct {
 	unattended bool
 	// faults injects the faults of the script; it may be nil.
 	faults func(env core.Env)
+	// decision is set only in the scenario generated-orders.
+	decision decision
 	// hasDatacenter is set once a manager leads. Until then, the gate refuses a job for all datacenters.
 	hasDatacenter bool
 	// activeActions counts the actions of actNow, and the bursts of faults, that have not ended.
@@ -148,6 +155,24 @@ func (a *generatedClient) play() {
 	for a.stage.World.Now() < a.stage.audit.Disturbed || a.activeActions > 0 {
 		a.stage.sleep(a.env, time.Second)
 	}
+	if a.index == 0 && a.recovers &&
+		(a.keysOutliveJobs || check.Draw(a.stage.Run, "the gate restarts at the end", false, false, true)) {
+		a.askRestartedGate()
+	}
+}
+
+// askRestartedGate restarts the gate when the jobs have all that they will ever have, and asks for them again.
+func (a *generatedClient) askRestartedGate() {
+	if slices.ContainsFunc(a.knownJobs, func(j knownJob) bool { return !a.stage.audit.Ended(j.id) }) {
+		return
+	}
+	a.stage.restartGateAndAsk(a.env, a.client)
+	for _, job := range a.knownJobs {
+		a.act(askStatus, job, "")
+		if a.keysOutliveJobs && job.owner == a.index {
+			_, _ = a.stage.audit.Register(a.env, a.client, job.spec)
+		}
+	}
 }
 
 // reachRefusal records the coverage state for the kind of refusal that err is, if any.
@@ -233,6 +258,10 @@ func (a *generatedClient) use(own knownJob, session *client.Session, reader *slo
 	if reader != nil {
 		session.Close()
 		reader.check()
+	}
+	if a.rereads {
+		session.Close()
+		a.stage.await(a.env, a.stage.attach(a.client, own.id, 0), maxJobWait)
 	}
 	a.act(listJobs, own, own.spec.Name)
 	a.stage.sleep(a.env, check.Draw(a.stage.Run, own.spec.Name+" is asked for after", 0, 1500*ms, 6500*ms))

@@ -77,7 +77,8 @@ func generatedSmallBuffers() *Scenario {
 			g.durations, g.extraPause, g.jobCounts = []time.Duration{6 * second, 4 * second}, second/2, []int{1, 2}
 			s.Shape.Datacenters, s.Shape.Clients = min(s.Shape.Datacenters, 2), min(s.Shape.Clients, 2)
 			s.shrinkBuffers()
-			s.audit.Model.MeasurePhases()
+			s.audit.Model.MeasureDetails()
+			g.rereads = check.Draw(s.Run, "clients read their jobs again", false, true)
 			s.aimFaults(func(label string) aimedFault {
 				return aimedFault{
 					kind:  check.Draw(s.Run, label, rejectAll, rejectAll, gateRestart, managerRestart, holdLink),
@@ -122,6 +123,12 @@ func generatedFailovers() *Scenario {
 				}
 			}, 1, 2)
 			s.submitDuringFailovers()
+			g.keysOutliveJobs = check.Draw(s.Run, "keys outlive their jobs", false, true)
+			if g.keysOutliveJobs {
+				s.Shape.Gate = chainGate(s.Shape.Gate, func(c *gate.Config) {
+					c.Retention, c.KeyMemory = 6*second, time.Hour
+				})
+			}
 		},
 	}
 }
@@ -147,6 +154,7 @@ func generatedLongOutages() *Scenario {
 			}
 			// Moments are further kinds of facts at which a fault may be aimed.
 			g.moments = slices.Repeat([]moment{momentOf[fact.Level]("a level changes")}, 10)
+			s.drawLastRelease()
 			kinds := []faultName{managerRestart, managerRestart, managerRestart, stopManager, workerRestart}
 			if gates == replicatedGates {
 				kinds = append(kinds, gateRestart)

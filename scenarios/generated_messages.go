@@ -39,7 +39,10 @@ func generatedMessages() *Scenario {
 		Invariants: []string{invariant.Liveness, invariant.Conservation},
 		Sometimes:  []string{"a successor was opened", "a manager adopted a job in parts", "a job was CANCELLED"},
 		Vary:       func(s *Stage) { drawDeployment(s, 0, 0, 0, 0, 0, 3) },
-		Body:       func(s *Stage) { newSettlingRun(s).startScript() },
+		Body: func(s *Stage) {
+			r := newSettlingRun(s)
+			r.startScript(r.play)
+		},
 	}
 }
 
@@ -78,6 +81,8 @@ type settlingRun struct {
 	running map[stats.Stream]sim.Observation // where each attempt began
 	acting  int                              // the client's calls that are under way
 	hasData bool                             // jobs are too large for one message
+
+	isDecided bool // the gate has made the decision of generated-orders
 }
 
 func newSettlingRun(s *Stage) *settlingRun {
@@ -85,9 +90,9 @@ func newSettlingRun(s *Stage) *settlingRun {
 }
 
 // startScript is called once the cluster boots.
-func (r *settlingRun) startScript() {
+func (r *settlingRun) startScript(script func(core.Env, *client.Client)) {
 	r.stage.watch(r.observe)
-	r.stage.Client(0, r.play)
+	r.stage.Client(0, script)
 	for _, node := range r.stage.World.Nodes() {
 		node.SetStalls(sim.StallWeights{9400, 400, 200}) // no stall is long enough to excuse a late recovery
 	}
@@ -97,6 +102,20 @@ func (r *settlingRun) startScript() {
 type settlingJob struct {
 	*client.Session
 	continues bool // the job is long and was not cancelled, so its load must still run
+	// mayFallShort means that only the workflows continue which have not ended according to the job's status.
+	mayFallShort bool
+	workflows    int
+}
+
+// workflowsThatRun returns how many workflows must have load, if the job continues.
+func (j *settlingJob) workflowsThatRun() int {
+	all := j.workflows
+	for _, w := range j.Books().Status.Workflows {
+		if j.mayFallShort && w.State.Ended() {
+			all--
+		}
+	}
+	return all
 }
 
 // observe tracks which attempts run. It fails the run if the only manager of a datacenter gives up the lead.
@@ -133,6 +152,14 @@ func (r *settlingRun) play(env core.Env, c *client.Client) {
 	if r.jobs[0].continues {
 		r.act(userCancels)
 		r.requirePromptRecovery(env)
+	}
+	r.mayRestartAtEnd(env)
+}
+
+// mayRestartAtEnd restarts the gate once more in some runs, when the jobs have ended.
+func (r *settlingRun) mayRestartAtEnd(env core.Env) {
+	if check.Draw(r.stage.Run, "the gate restarts at the end", false, false, false, true) {
+		r.stage.restartGateAndAsk(env, r.client, r.jobs[0].Job())
 	}
 }
 
@@ -190,7 +217,9 @@ func (r *settlingRun) drawJob() protocol.JobSpec {
 
 func (r *settlingRun) start(env core.Env, spec protocol.JobSpec) {
 	session := r.stage.mustSubmit(env, r.client, spec)
-	r.jobs = append(r.jobs, &settlingJob{session, spec.Workflows[0].Plan.Duration == longJob})
+	r.jobs = append(r.jobs, &settlingJob{
+		Session: session, continues: spec.Workflows[0].Plan.Duration == longJob, workflows: len(spec.Workflows),
+	})
 }
 
 // act starts an action of the user in a new task: it cancels, changes or reattaches to the first job, or submits a
@@ -235,8 +264,9 @@ func (r *settlingRun) requirePromptRecovery(env core.Env) {
 	}
 	for _, j := range r.jobs {
 		attempts, ended := r.attemptsOf(j.Job()), j.Books().Final != nil
+		workflows := j.workflowsThatRun()
 		switch {
-		case j.continues && (ended || attempts != r.stage.Shape.Datacenters*int(r.stage.Shape.Cores)):
+		case j.continues && (ended != (workflows == 0) || attempts != r.stage.Shape.Datacenters*workflows):
 			r.stage.Run.Unreachable(keySettled, "job %s has %d attempts in %d datacenters, and is %v",
 				j.Job(), attempts, r.stage.Shape.Datacenters, j.Books().Status.State)
 		case !j.continues && attempts > 0:

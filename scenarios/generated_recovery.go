@@ -149,6 +149,7 @@ func generatedQueue() *Scenario {
 func (s *Stage) generateRecovering(gates string, heartbeat, silence time.Duration) *generatedRun {
 	g := s.generate(gates)
 	g.restrictJobs, g.margins = (*generate.Jobs).MostlyComplete, []time.Duration{40 * time.Second}
+	g.recovers = true
 	s.audit.Model.ExpectRecovery()
 	s.setRetention(time.Minute)
 	s.retryQuickly(heartbeat, silence)

@@ -26,6 +26,7 @@ func rogueEntries() *Scenario {
 			"an entry of a foreign worker was refused", "an entry came before its turn",
 			"an entry was applied after the end", "the rogue was in order to its end",
 		},
+		Vary: (*Stage).drawLedger,
 		Body: func(s *Stage) {
 			s.bootByzantineManager(check.Draw(s.Run, "the rogue breaks its streams", false, true))
 			s.Client(0, func(env core.Env, c *client.Client) {
@@ -38,6 +39,7 @@ func rogueEntries() *Scenario {
 				refused.Workflows[0].Name, refused.Workflows[1].Name = "invalid", "busy"
 				refused.Datacenters, refused.QueueWait = []string{byzantineDatacenter}, 4*time.Second
 				s.runTogether(env, c, append(specs, refused))
+				s.mayRestartGate(env, c)
 				s.waitForJobCleanup(env)
 			})
 		},

@@ -39,6 +39,7 @@ func resultsTwice() *Scenario {
 		Sometimes: []string{
 			"a result was sent twice", "a result was duplicated on its way", "two results conflicted",
 		},
+		Vary: (*Stage).drawLedger,
 		Body: func(s *Stage) {
 			s.bootForger()
 			s.delayFirstResult(check.Draw(s.Run, "the first result is delayed by", 0, 0, 0, 350*time.Millisecond))
@@ -49,6 +50,7 @@ func resultsTwice() *Scenario {
 					other := s.job("j-2-"+oneBased(n), 20, lasts*3/2)
 					s.runTogether(env, c, []protocol.JobSpec{one, other})
 				}
+				s.mayRestartGate(env, c)
 				s.waitForJobCleanup(env)
 			})
 		},

@@ -58,6 +58,10 @@ func (p planner) drawFaults() {
 		p.drawFirstFault(isHarsh)
 	default:
 		p.approachLimit(isHarsh)
+		if len(p.faults) == 0 && !isHarsh { // No harmless fault fits the limit, and other scenarios have the calm runs.
+			isHarsh = true
+			p.approachLimit(isHarsh)
+		}
 	}
 	for n := range drawOr(p, "further faults", p.preset.furtherFaults, 0, 0, 1, 2) {
 		if len(p.faults) == 0 {
@@ -125,6 +129,9 @@ func (p planner) approachLimit(isHarsh bool) {
 	f.at = p.file.Duration / 100 * time.Duration(check.Draw(p.run, "faults begin at percent", 10, 10, 0, 50, 90, 100))
 	f.lasts, p.anchor = seconds(length), atSubmission
 	p.addFault("fault 1", f, p.preset.first, func(f fault) bool {
+		if p.preset.leavesOut != nil && p.preset.leavesOut(p.nearLimit, f.faultKind) {
+			return false
+		}
 		if f.resumesDrops() {
 			f.lasts -= seconds(detourMargin) // reconnecting takes this much longer
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
+	"github.com/windtunnel/windtunnel/sim/check"
 )
 
 // userRun executes a runPlan: it plays a user who runs one `windtunnel run`, and injects the plan's faults.
@@ -224,6 +225,9 @@ func (u *userRun) play(env core.Env, c *client.Client) {
 		u.stage.sleep(env, time.Second)
 	}
 	u.recordPairCoverage()
+	if u.plan.shape.Durable() && check.Draw(u.stage.Run, "the gate restarts at the end", false, false, true) {
+		u.stage.restartGateAndAsk(env, c, u.job)
+	}
 }
 
 // startSteps starts a task for each fault and each action. A task does nothing if running ends before its time.

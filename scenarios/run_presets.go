@@ -46,6 +46,8 @@ type preset struct {
 	changes        []userAction // what the user does to change the load
 	stops          []userAction // what the user does to end the job
 	actionAims     []aim        // when the user acts, relative to the first fault
+
+	leavesOut func(near limit, k faultKind) bool // the first faults that another scenario has; may be nil
 }
 
 func (p preset) String() string { return p.name }
@@ -122,11 +124,15 @@ func generatedJobFiles() *Scenario {
 		stalls := outage("short stalls", workerPause, []generate.Model{generate.BusyUsers, generate.Users}, 1, 4)
 		stalls.lengths, stalls.furtherFaults, stalls.furtherKinds = []float64{0.7, 0.3}, []int{0, 2, 4}, stalls.first
 		stalls.furtherLengths = stalls.lengths
+		restartedLogic := outage("users with logic outlast a gate", gateRestart, logic.models, 3, 6)
+		restartedLogic.targets, restartedLogic.durations, restartedLogic.harshOdds = logic.targets, logic.durations, 0
+		restartedLogic.odds = map[feature]int{noLedger: 0, largeData: 0, otherJob: 0, idleTime: 0, standbyGates: 0}
+		restartedLogic.lengths, restartedLogic.stops = []float64{1}, []userAction{noAction, interrupts}
 		return []preset{
 			calm, calm, calm, login, late, stuck, outage("a worker stands still", workerPause, nil, 3, 5),
 			outage("users stand still", workerPause, []generate.Model{generate.BusyUsers}, 1, 2),
 			outage("a lost worker", workerLosses, nil, 1, 5), outage("lost users", workerLosses, users, 1, 4),
-			lateUsers, logic, logic, stalledLogic, stalls,
+			lateUsers, logic, logic, stalledLogic, stalls, restartedLogic, restartedLogic,
 		}
 	})
 }
@@ -276,8 +282,13 @@ func generatedMild() *Scenario {
 		// The timeouts of managers and workers and the maximum age of a window affect every user, so these limits are
 		// drawn more often.
 		usual := slices.Repeat(append(limits()[:2], maximumAge()), 4)
-		return mildPreset(slices.Concat(usual, limits()),
-			stalls, stalls, drops, pauses, restarts, ledgerFaults, overload)
+		nears := slices.Concat(usual, limits())
+		all := mildPreset(nears, stalls, stalls, drops, pauses, restarts, ledgerFaults, overload)
+		all[0].leavesOut = func(near limit, k faultKind) bool { // These are the runs of silent-drops.
+			isNear := func(l limit) bool { return l.fields == near.fields }
+			return k.class == drops && slices.ContainsFunc(limits()[:3], isNear)
+		}
+		return all
 	})
 }
 
@@ -291,7 +302,9 @@ func silentDrops() *Scenario {
 	}).drawnFrom(func() []preset {
 		// The first three limits are the default timeouts of managers, workers and clients. The second, the workers'
 		// timeout, is drawn most often.
-		return mildPreset(append(slices.Repeat(limits()[1:2], 3), limits()[:3]...), drops)
+		all := mildPreset(append(slices.Repeat(limits()[1:2], 3), limits()[:3]...), drops)
+		all[0].durations = []float64{33, 5, 17} // so even a run that ends before its fault is none of generated-mild
+		return all
 	})
 }
 

@@ -67,6 +67,8 @@ type Shape struct {
 	Gates int
 	// folders, unless they are zero, give each gate a disk for results.
 	folders harness.GateFolders
+	// lastRelease names a manager or a worker that registers like a node of the last release; it may be empty.
+	lastRelease string
 	// newArchive, unless it is nil, gives each process of a gate an archive that needs no disk.
 	newArchive func(core.Env) gate.Archive
 

@@ -18,6 +18,8 @@ import (
 	"github.com/windtunnel/windtunnel/internal/base/detector"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/scenarios"
+	"github.com/windtunnel/windtunnel/sim/check"
+	"github.com/windtunnel/windtunnel/sim/explore"
 	"github.com/windtunnel/windtunnel/sim/mutate"
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
@@ -36,10 +38,12 @@ func TestScenarios(t *testing.T) {
 	requiresCoverage := need.Of(false, true) || isSet("sim.seeds") || isSet("sim.for")
 	quick := quickSeeds(t)
 	var suite []simtest.Scenario
-	for _, s := range scenarios.All() {
+	all := scenarios.All()
+	play, requireFields := watchSuite(t)
+	for _, s := range all {
 		long := max(quick[s.ID], 3, moreSeeds[s.ID])
 		one := simtest.Scenario{
-			Name: s.ID, Body: s.Play, Seeds: need.Of(quick[s.ID], long), Weight: s.Weight(), Invariants: s.Invariants,
+			Name: s.ID, Body: play(s), Seeds: need.Of(quick[s.ID], long), Weight: s.Weight(), Invariants: s.Invariants,
 		}
 		if moreSeeds[s.ID] > 0 {
 			one.Seeds = max(one.Seeds, need.AtFull(0, 128))
@@ -55,7 +59,16 @@ func TestScenarios(t *testing.T) {
 	if !isSet("sim.seeds") {
 		o.TwinEvery = need.Of(-1, 64) // At the level quick, TestRunsAreDeterministic checks determinism.
 	}
-	simtest.Budget(t, o, suite)
+	if reports := simtest.Budget(t, o, suite); len(reports) == len(all) && !slices.ContainsFunc(reports, hasFailed) {
+		requireFields()
+	}
+}
+
+func hasFailed(r explore.Report) bool { return len(r.Found) > 0 }
+
+// watchNothing is a watchSuite that leaves the scenarios as they are.
+func watchNothing(*testing.T) (play func(*scenarios.Scenario) func(*check.Run), require func()) {
+	return func(s *scenarios.Scenario) func(*check.Run) { return s.Play }, func() {}
 }
 
 func searchDataRaces(t *testing.T) {
@@ -155,7 +168,8 @@ var moreSeeds = map[string]int{
 	"generated-tight-deadlines": 160, "generated-small-buffers": 60, "generated-failovers": 100, "generated-sites": 160,
 	"generated-long-outages": 80, "generated-successors": 60, "generated-sites-recovery": 160, "generated-mild": 200,
 	"generated-verdicts": 48, "generated-wrong-clocks": 16, "generated-stops": 24, "gate-and-manager-die": 16,
-	"generated-measurements": 32, "generated-kept-stops": 32, "generated-runs": 200, "generated-job-files": 300,
+	"generated-measurements": 32, "generated-kept-stops": 32, "generated-runs": 200, "generated-orders": 300,
+	"generated-job-files": 300,
 
 	"one-job-fails": 12, "two-takers": 24, "rogue-entries": 16, "stale-level": 100, "second-reader": 24,
 	"skewed-clocks": 12, "stuck-callbacks": 8, "results-twice": 16, "late-datacenter": 64, "idle-worker-leaves": 100,

@@ -90,8 +90,8 @@ func (s *Stage) configure() {
 	s.audit.GatesHaveDisks = shape.folders != harness.GateFolders{}
 	s.cluster = &harness.Cluster{
 		Host: s.Host, World: s.World, Audit: s.audit, Disk: shape.Disk, Folders: shape.folders,
-		NewArchive: shape.newArchive,
-		Engines:    []harness.Engine{{Name: "scripted", Script: shape.Script}},
+		NewArchive: shape.newArchive, LastRelease: shape.lastRelease,
+		Engines: []harness.Engine{{Name: "scripted", Script: shape.Script}},
 		Manager: func(dc int, c *manager.Config) {
 			if shape.Manager != nil {
 				shape.Manager(s, dc, c)

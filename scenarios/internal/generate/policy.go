@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -85,7 +86,10 @@ type Results struct{}
 func (Results) List() ([]protocol.KeptResult, error) {
 	return []protocol.KeptResult{
 		{Job: "k1", Name: "daily", Owner: topo.Client(2), Team: "blue"},
-		{Job: "k2", Name: "weekly", Owner: topo.Client(0), Team: "red"},
+		{
+			Job: "k2", Name: "weekly", Owner: topo.Client(0), Team: "red", State: "PARTIAL", Code: 4, Started: 1 << 60,
+			Elapsed: time.Minute, Requests: 600, Errors: 5, Interrupted: 2, P50: time.Millisecond, P99: time.Second,
+		},
 		{Job: "k3", Name: "daily", Owner: topo.Client(1), Team: "red"},
 		{Job: "k4", Name: "daily", Owner: topo.Client(0), Team: "red"},
 	}, nil

@@ -1,10 +1,14 @@
 package harness
 
 import (
+	"cmp"
+
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/gate"
 	"github.com/windtunnel/windtunnel/internal/loadtest/archive"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/scenarios/internal/invariant"
+	"github.com/windtunnel/windtunnel/scenarios/internal/model"
 	"github.com/windtunnel/windtunnel/sim"
 )
 
@@ -28,4 +32,26 @@ func documentOf(job *gate.JobRecord) *results.Document {
 		}
 	}
 	return d
+}
+
+// watchedArchive tells the audit what a gate stores.
+type watchedArchive struct {
+	gate.Archive
+	audit *invariant.Audit
+	node  string
+}
+
+// Store implements gate.Archive.
+func (a watchedArchive) Store(job *gate.JobRecord) error {
+	err := a.Archive.Store(job)
+	a.audit.ResultStored(a.node, err)
+	if err != nil {
+		return err //nolint:wrapcheck // the gate must get the error unchanged
+	}
+	stored := model.Archived{Name: job.Name, Owner: job.Owner, Team: job.Team, Started: job.Started, Status: job.Status}
+	for push := range job.Pushes {
+		stored.Result = cmp.Or(push.Final, stored.Result)
+	}
+	a.audit.Model.Archive(a.node, stored)
+	return nil
 }

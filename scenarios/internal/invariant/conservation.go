@@ -203,8 +203,9 @@ func (c *conservation) checkExact(s stats.Stream, what string, counted stats.Cou
 }
 
 // seenByTap returns the part of the counts that an engine's tap sees. It leaves out the planned arrivals that never
-// became due, for example because the job was cancelled.
+// became due, for example because the job was cancelled, and the traffic, which the reference model adds and checks.
 func seenByTap(c stats.Counts) stats.Counts {
+	c.BytesSent, c.BytesReceived, c.Connected, c.Reused, c.Followed, c.Resent = 0, 0, 0, 0, 0, 0
 	c.NotSent = [stats.Reasons]uint64{stats.NotStarted: c.NotSent[stats.NotStarted]}
 	return c
 }

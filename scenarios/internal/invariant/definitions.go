@@ -37,7 +37,7 @@ func Definitions() []Definition {
 		{Quantiles, storedFacts, "",
 			"Quantiles are within the sketch's error of the true latencies, and each unsent request has a reason."},
 		{NoPushUnderReject, leaderFacts, "",
-			"No periodic push starts at the level REJECT, and held windows follow when the level falls."},
+			"A level spaces the periodic pushes, none starts at REJECT, and held windows follow when the level falls."},
 		{CallbackIsolation, leaderFacts, "",
 			"A slow callback delays no other subscription of its client."},
 		{Duplicates, storedFacts, "",
@@ -82,10 +82,10 @@ func Definitions() []Definition {
 			"A job that nobody cancels completes. No worker is lost, and each request counts once, in its own window."},
 		{TrueVerdict, allFacts, fromJobFile,
 			"The range and the verdict of each threshold, the load and the exit code agree with the target's log."},
-		{LoadStops, allFacts, fromJobFile,
-			"Load ends in time after a cancel, an interrupt or a crossed `or abort`, whatever ledger and clocks do."},
-		{ResultsStored, allFacts, "to gates with a disk",
-			"Before a gate forgets a job or exits, the result is stored, in the ledger, or named in its error."},
+		{LoadStops, storedFacts, "",
+			"Load ends with its workflow, and in time after an interrupt or `or abort`, with any ledger and clocks."},
+		{ResultsStored, allFacts, "to gates that store results",
+			"A result is stored, in the ledger or named in the gate's error. No job is accepted while storing fails."},
 	}
 }
 

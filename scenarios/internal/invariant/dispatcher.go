@@ -22,6 +22,7 @@ type dispatcher struct {
 	filters  bool                                // the cluster has a ledger; otherwise all members see allFacts
 	ignoring orderedMap[reflect.Type, memberSet] // the members that are known to ignore a type of facts
 	broken   string                              // the name of the member that has returned an error
+	evidence evidence
 
 	// shownIgnoring has, for each fact in views.shown, the entry of ignoring for that fact's type.
 	shownIgnoring [viewCount][]*memberSet
@@ -40,7 +41,7 @@ type memberSet uint64
 const maxMembers = 64
 
 func newDispatcher(a *Audit) *dispatcher {
-	return &dispatcher{views: newViews(a), filters: a.Shape.Durable()}
+	return &dispatcher{views: newViews(a), filters: a.Shape.Durable(), evidence: evidence{world: a.World}}
 }
 
 // add adds an invariant. It observes each fact after the invariants that were added before it.
@@ -61,6 +62,7 @@ func (d *dispatcher) Name() string { return d.broken }
 
 // Observe implements check.Invariant.
 func (d *dispatcher) Observe(o check.Observation) error {
+	d.evidence.add(o)
 	for rest := d.show(o); rest != 0; rest &= rest - 1 {
 		index := bits.TrailingZeros64(uint64(rest))
 		m := &d.members[index]
@@ -71,7 +73,7 @@ func (d *dispatcher) Observe(o check.Observation) error {
 				*ignoring |= 1 << index
 			default:
 				d.broken = m.Name()
-				return err
+				return d.evidence.attach(err, o)
 			}
 		}
 	}
@@ -103,7 +105,7 @@ func (d *dispatcher) Scan() error {
 		}
 		if err := m.scanner.Scan(); err != nil {
 			d.broken = m.Name()
-			return err
+			return d.evidence.attach(err, check.Observation{})
 		}
 	}
 	return nil
@@ -114,7 +116,7 @@ func (d *dispatcher) End() error {
 	for _, m := range d.members {
 		if err := m.End(); err != nil {
 			d.broken = m.Name()
-			return err
+			return d.evidence.attach(err, check.Observation{})
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package invariant
 import (
 	"encoding/binary"
 	"fmt"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/wire"
@@ -13,6 +14,7 @@ import (
 // frame is what invariants read of a message of package rpc.
 type frame struct {
 	kind, id     uint64
+	timeout      time.Duration
 	method, body []byte
 }
 
@@ -23,6 +25,7 @@ const replyFrame, refusalFrame, cancellationFrame, preloadedFrame = 2, 3, 4, 5
 func (f *frame) Fields(c *wire.Coder) {
 	c.Uint64(1, &f.kind)
 	c.Fixed64(2, &f.id)
+	c.Duration(3, &f.timeout)
 	c.Bytes(4, &f.method)
 	c.Bytes(7, &f.body)
 }
@@ -53,13 +56,21 @@ const ResponseTo, Cancellation = "the response to ", "the cancellation of a call
 
 // Name returns the method of a request, or the name of another message. A reply and a refusal are both responses.
 func (k MessageKinds) Name(message []byte) string {
+	name, _ := k.Open(message)
+	return name
+}
+
+// Open returns the Name of a message, and its body unless that lacks parts which were sent ahead.
+func (k MessageKinds) Open(message []byte) (name string, body []byte) {
 	switch f := k.read(message); f.kind {
 	case replyFrame, refusalFrame:
-		return ResponseTo + k[f.id]
+		return ResponseTo + k[f.id], f.body
 	case cancellationFrame:
-		return Cancellation
+		return Cancellation, nil
+	case preloadedFrame:
+		return string(f.method), nil
 	default:
-		return string(f.method)
+		return string(f.method), f.body
 	}
 }
 
@@ -81,6 +92,25 @@ func (k MessageKinds) Of(message []byte) string {
 		fields, rest = fields|1<<(tag>>3), rest[tagSize+size:]
 	}
 	return fmt.Sprintf("%s with fields %x", name, fields)
+}
+
+// OfLastRelease returns a message as a node of the last release would send it: a registration has the earlier edition
+// of jobs.
+func OfLastRelease(message []byte) []byte {
+	f := MessageKinds{}.read(message)
+	switch string(f.method) {
+	case protocol.MethodManagerRegister:
+		hello := bodyOf[protocol.ManagerHello](&f)
+		hello.Edition = protocol.MinEdition
+		f.body = wire.Marshal(&hello)
+	case protocol.MethodWorkerRegister:
+		hello := bodyOf[protocol.WorkerHello](&f)
+		hello.Edition = protocol.MinEdition
+		f.body = wire.Marshal(&hello)
+	default:
+		return message
+	}
+	return wire.Marshal(&f)
 }
 
 // frameChecker is an invariant that also checks messages.
@@ -107,6 +137,7 @@ func (a *Audit) watchFrames(checkers []frameChecker) {
 		}
 		for _, c := range checkers {
 			if err := c.checkFrame(e, f); err != nil {
+				a.Run.Logf("the message: %s", describeOrder(f))
 				a.Run.Unreachable(c.Name(), "%v", err)
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/windtunnel/windtunnel/core/fact"
+	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/sim/check"
 )
 
@@ -18,13 +20,57 @@ const (
 // loadStops checks that the target stops receiving a job's requests soon after the user has interrupted or cancelled
 // the job, or after an aborting threshold is crossed at the target. Neither a failing ledger nor a wrong wall clock
 // extends the bounds, but an outage of the network does.
-type loadStops struct{ audit *Audit }
+//
+// In every run, it also checks that no load is sent for a workflow that the gate has ended, whatever the reason was.
+type loadStops struct {
+	timing
+	audit *Audit
+	ended orderedMap[workflowKey, endedWorkflow]
+}
+
+// endedWorkflow is the gate's decision that a workflow is over.
+type endedWorkflow struct {
+	state protocol.WorkflowState
+	since stopwatch // with the delays of all nodes
+}
 
 // Name implements check.Invariant.
 func (c *loadStops) Name() string { return LoadStops }
 
 // Observe implements check.Invariant.
-func (c *loadStops) Observe(check.Observation) error { return nil }
+func (c *loadStops) Observe(o check.Observation) error {
+	if !c.canMeasure() {
+		return errIgnored
+	}
+	switch f := o.Event.(type) {
+	case fact.WorkflowMoved:
+		if f.To.Ended() {
+			*c.ended.get(workflowKey{f.Job, f.Workflow}) = endedWorkflow{f.To, stopwatch{c.now(), c.audit.allDelays()}}
+		}
+	case *released:
+		if w := c.ended.find(workflowKey{f.stream.Job, f.stream.Workflow}); w != nil {
+			return c.checkRelease(f, w, o)
+		}
+	default:
+		return errIgnored
+	}
+	return nil
+}
+
+// checkRelease checks load of a workflow that has ended. After a fault, the order to stop may arrive only when the
+// cluster has settled. Without a gate or a manager it cannot arrive at all, and NoStrayLoad has the bound instead.
+func (c *loadStops) checkRelease(f *released, w *endedWorkflow, o check.Observation) error {
+	a, since := c.audit, w.since.at
+	if lastFault := c.faultsEnd(); lastFault > 0 {
+		since = max(since, lastFault+c.settleTime())
+	}
+	bound := withClockDrift(twoHeartbeats) + a.allDelays() - w.since.delayed
+	if o.At-since > bound && a.anyRuns(a.Shape.GateNames()) && a.anyRuns(a.Shape.ManagersOf(f.stream.Datacenter)) {
+		return fmt.Errorf("%s released %v %v after its workflow became %v, must stop within %v",
+			o.Node, f.stream, o.At-w.since.at, w.state, bound+since-w.since.at)
+	}
+	return nil
+}
 
 // End implements check.Invariant.
 func (c *loadStops) End() error {

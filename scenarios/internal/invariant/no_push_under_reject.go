@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -40,6 +41,10 @@ type pushState struct {
 	falling bool      // the level fell, and held windows must be pushed
 	listed  bool      // windows have closed since the last push, and must be pushed
 	since   stopwatch // since when the push is due, without injected delays
+	// The last periodic push, and the gate's delays at the push before it. A delay may come between a decision and its
+	// fact.
+	last          stopwatch
+	delayedBefore time.Duration
 }
 
 func newNoPushUnderReject(a *Audit) check.Invariant {
@@ -114,9 +119,24 @@ func (c *noPushUnderReject) push(f fact.PushStarted, o check.Observation) error 
 		return fmt.Errorf("job %s: push %d brings %d windows, %d were held",
 			f.Job, f.Number, f.Windows, p.held)
 	}
-	err := c.overdue(p, o.At)
+	err := cmp.Or(c.overdue(p, o.At), c.checkSpacing(p, f, o))
 	p.held, p.falling, p.listed = 0, false, false
 	return err
+}
+
+// checkSpacing requires that the interval of periodic pushes doubles at THROTTLE, and is five times as long at BATCH.
+func (c *noPushUnderReject) checkSpacing(p *pushState, f fact.PushStarted, o check.Observation) error {
+	if !f.Periodic || !c.canMeasure() || c.audit.TookRareBranch("gate/eager-pushes") {
+		return nil
+	}
+	least := c.interval * map[backpressure.Level]time.Duration{backpressure.Throttle: 2, backpressure.Batch: 5}[p.level]
+	last, delays := p.last.at, c.delayed(topo.Gate)-p.delayedBefore
+	p.delayedBefore, p.last = p.last.delayed, c.startStopwatch(topo.Gate, o.At)
+	if last > 0 && withClockDrift(o.At-last)+delays+c.interval/2 < least {
+		return fmt.Errorf("job %s: push %d started %v after the last one, must wait for %v at level %v",
+			f.Job, f.Number, o.At-last, least, p.level)
+	}
+	return nil
 }
 
 // overdue returns an error if windows of a job should have been pushed by now.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/core/fact"
@@ -17,6 +18,8 @@ import (
 // gate has forgotten the job, once the job has left the ledger, and once a gate without a ledger has shut down without
 // naming the job in its error. It must still be there at the end of the run, after all crashes. Only the crash of a
 // gate without a ledger may lose results.
+//
+// It also checks that a gate accepts no job while it cannot store results.
 type resultsStored struct {
 	audit *Audit
 	jobs  orderedMap[keptKey, gateJob] // by the gate's process and the job
@@ -55,6 +58,9 @@ func (c *resultsStored) Observe(o check.Observation) error {
 	switch f := o.Event.(type) {
 	case fact.Accepted:
 		c.job(o, f.Job)
+		if !f.Known {
+			return c.checkAccepted(f.Job, o)
+		}
 	case fact.Ended:
 		c.job(o, f.Job).revision = f.Revision
 	case fact.Saved:
@@ -63,6 +69,33 @@ func (c *resultsStored) Observe(o check.Observation) error {
 		c.job(o, f.Job).forgotten = true
 	default:
 		return errIgnored
+	}
+	return nil
+}
+
+// ResultStored records that a gate has stored a result in its archive, or has failed to.
+func (a *Audit) ResultStored(node string, err error) {
+	if a.World == nil {
+		return
+	}
+	gate := a.World.Node(node)
+	failed := a.storeFailed.get(life{node, gate.Incarnation()})
+	*failed = stopwatch{}
+	if err != nil {
+		*failed = stopwatch{a.World.Now(), gate.Delayed()}
+	}
+}
+
+// checkAccepted checks a new job. Between a failure of the archive and the retry a second later, the gate certainly
+// knows of the failure.
+func (c *resultsStored) checkAccepted(job string, o check.Observation) error {
+	failed := c.audit.storeFailed.find(life{o.Node, o.Incarnation})
+	if failed == nil || failed.at == 0 {
+		return nil
+	}
+	isKnown := o.At-failed.at > c.audit.World.Node(o.Node).Delayed()-failed.delayed+maxInitialDelay
+	if isKnown && withClockDrift(o.At-failed.at) < time.Second && c.audit.Shape.Gates == 0 {
+		return fmt.Errorf("%s accepts job %s, %v after it failed to store a result", o.Node, job, o.At-failed.at)
 	}
 	return nil
 }

@@ -91,9 +91,7 @@ func (c *statesEnd) findOverdue() error {
 	now := stopwatch{at: c.now()}
 	c.next = now.at + 5*scanInterval
 	c.open = slices.DeleteFunc(c.open, func(s *transient) bool { return !s.outlivesProcess && !c.serves(s.of) })
-	for _, node := range c.audit.World.Nodes() {
-		now.delayed += node.Delayed()
-	}
+	now.delayed = c.audit.allDelays()
 	isDisturbed := now.at <= c.faultsEnd()
 	for _, s := range c.open {
 		switch took := now.at - s.since.at - (now.delayed - s.since.delayed); {

@@ -1,6 +1,7 @@
 package invariant
 
 import (
+	"slices"
 	"time"
 
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
@@ -72,3 +73,19 @@ func (p timing) netElapsed(w stopwatch, node string, at time.Duration) time.Dura
 
 // withClockDrift returns how long d may take on the slowest monotonic clock.
 func withClockDrift(d time.Duration) time.Duration { return d + d/20 }
+
+// allDelays returns the total time for which all nodes were paused and their tasks were delayed so far.
+func (a *Audit) allDelays() (total time.Duration) {
+	for _, node := range a.World.Nodes() {
+		total += node.Delayed()
+	}
+	return total
+}
+
+// anyRuns reports whether one of some nodes has a process.
+func (a *Audit) anyRuns(names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		node := a.World.Node(name)
+		return node != nil && node.Up() && node.HasTasks()
+	})
+}

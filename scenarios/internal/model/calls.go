@@ -11,6 +11,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
 	"github.com/windtunnel/windtunnel/internal/corelib/gateconfig"
+	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // user is a client's process.
@@ -121,17 +122,20 @@ func (m *Model) Status(ctx context.Context, c *client.Client, job string) (proto
 type cancellation struct {
 	call
 	reason   string
+	cause    protocol.CancelCause
 	response protocol.Cancelling
 }
 
-// Cancel cancels a job.
+// Cancel cancels a job, for a cause that follows from the job and the reason.
 func (m *Model) Cancel(ctx context.Context, c *client.Client, job, reason string) (protocol.Cancelling, error) {
-	return m.CancelWith(ctx, c, protocol.Cancel{Job: job, Reason: reason, Cause: protocol.CancelByUser})
+	causes := []protocol.CancelCause{protocol.CancelByUser, protocol.CancelByThreshold, protocol.CancelUnguarded}
+	cause := causes[choice.HashString(0, job+reason)%uint64(len(causes))]
+	return m.CancelWith(ctx, c, protocol.Cancel{Job: job, Reason: reason, Cause: cause})
 }
 
 // CancelWith is like Cancel, for any cause.
 func (m *Model) CancelWith(ctx context.Context, c *client.Client, in protocol.Cancel) (protocol.Cancelling, error) {
-	x, job := &cancellation{reason: in.Reason}, in.Job
+	x, job := &cancellation{reason: in.Reason, cause: in.Cause}, in.Job
 	return recordCall(m, c, &x.call, &x.response, func() { m.job(job).cancels = append(m.job(job).cancels, x) },
 		func() (protocol.Cancelling, error) { return c.CancelWith(ctx, in) })
 }

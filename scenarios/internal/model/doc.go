@@ -12,6 +12,7 @@
 //	admission.go  who may submit and see what, and budgets; change.go has changes of the load
 //	ending.go     in a calm run, a job that could complete does; nothing ends too early
 //	reasons.go    a job says why it fell short, and shows failed requests as they were
+//	archive.go    the archive gets each job as it has ended; editions.go: no older node gets a job that it misreads
 //	monitor.go    metrics and the gate's page show the cluster and its jobs as they are
 //	pace.go       nothing starts, stops, ends or is forgotten too late; order.go: nothing starts out of turn
 //

@@ -45,6 +45,30 @@ func (j *job) checkMessage(r *protocol.JobResult) error {
 	return nil
 }
 
+// checkCause requires that the cause of a cancellation, which decides the exit code, belongs to the reason in the
+// message of the result.
+func (j *job) checkCause(r *protocol.JobResult) error {
+	var want []protocol.CancelCause
+	for _, c := range j.cancels {
+		if strings.Contains(r.Message, "cancelled: "+cmp.Or(c.reason, "by its client")) {
+			want = append(want, c.cause)
+		}
+	}
+	switch {
+	case r.State != protocol.JobCancelled:
+		want = []protocol.CancelCause{protocol.CancelUnstated}
+	case len(want) > 0:
+	case strings.Contains(r.Message, "no client has followed"), strings.Contains(r.Message, "the gate was stopped"):
+		want = []protocol.CancelCause{protocol.CancelByGate}
+	default: // The cause is lost with the reason, or the script has cancelled the job without the model.
+		want = []protocol.CancelCause{protocol.CancelByUser}
+	}
+	if !slices.Contains(want, r.Cancelled) {
+		return fmt.Errorf("it is %v for the cause %d, must have one of %d: %q", r.State, r.Cancelled, want, r.Message)
+	}
+	return nil
+}
+
 // example is a failed request that a simulated load generator has reported with its response. A result may show it as
 // an example of the failures.
 type example struct {
@@ -54,6 +78,15 @@ type example struct {
 
 // maxExamples is how many failures of an attempt come with their responses.
 const maxExamples = 2
+
+// exampleRow is the row of the data file that each example has used.
+const exampleRow = 7
+
+// exampleValues is the load.ValueSource of an example.
+type exampleValues struct{}
+
+func (exampleValues) EachValue(func(load.Value)) {}
+func (exampleValues) RowNumber() uint64          { return exampleRow }
 
 // attachExample attaches a response to each of the first failed requests of an attempt.
 func (a *attempt) attachExample(s *load.Sample) {
@@ -69,6 +102,8 @@ func (a *attempt) attachExample(s *load.Sample) {
 	a.examples = append(a.examples, e)
 	s.Exchange = &load.Exchange{Exchange: stats.Exchange{Method: "GET", URL: "/", Status: uint16(s.Status)}}
 	s.Exchange.Answer = stats.Content{Headers: []string{e.header}, Body: secretsOf(&a.Target)}
+	s.Exchange.Request = stats.Content{Body: "sent " + secretsOf(&a.Target), Cut: true}
+	s.Values, s.Exchange.Checked = exampleValues{}, `"checked `+secretsOf(&a.Target)+`"`
 }
 
 // secretsOf returns the secrets of a target, as a response or an error might repeat them.
@@ -106,7 +141,9 @@ func (j *job) checkExamples(r *protocol.WorkflowResult, countsAll bool) error {
 		if at < 0 {
 			return fmt.Errorf("it has a failure of %s, which did not happen", f.URL)
 		}
-		err := equal("the duration", f.Took, all[at].took)
+		err := cmp.Or(equal("the duration", f.Took, all[at].took), equal("the row", f.Row, exampleRow),
+			equal("whether it has its request", f.Request.Cut && strings.HasPrefix(f.Request.Body, "sent "), true),
+			equal("whether it has what was checked", strings.HasPrefix(f.Checked, `"checked `), true))
 		if j.faults.losesNothing() {
 			err = cmp.Or(err, equal("the time", f.At.Sub(j.faults.epoch), all[at].ended))
 		}

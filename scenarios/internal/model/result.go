@@ -40,7 +40,7 @@ func (j *job) checkResult(r *protocol.JobResult) error {
 	err := cmp.Or(equal("its job", r.Job, j.id), equal("its name", r.Name, j.spec.Name),
 		equal("accept_lost", r.AcceptLost, j.spec.AcceptLost),
 		checkHasCauses(r.Causes, r.Books.Sum.Applied), j.checkBooks(r), j.checkState(r), j.checkMessage(r),
-		j.checkSecrets(r), j.checkMeasured(r))
+		j.checkSecrets(r), j.checkMeasured(r), j.checkCause(r))
 	if end := j.finalStatus().value; end != nil {
 		err = cmp.Or(err, equal("its state", r.State, end.State), equal("its message", r.Message, end.Message),
 			equal("its duration", r.Elapsed, end.Elapsed),
@@ -226,7 +226,7 @@ func (j *job) checkWorkflow(r *protocol.WorkflowResult) error {
 	requests, want := r.InRequests(), received.InRequests()
 	return cmp.Or(sameCauses(r.Causes, received.Causes), sameTimes("latency", &r.Latency, &received.Measures.Latency),
 		sameTimes("latency of requests", &requests.Measures.Latency, &want.Measures.Latency),
-		sameSteps(r.Steps, received.Steps))
+		sameTimes("active time", &requests.Active, &want.Active), sameSteps(r.Steps, received.Steps))
 }
 
 // checkWhole checks each datacenter that a result marks as Whole (its result and all its statistics have arrived) and

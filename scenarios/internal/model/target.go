@@ -33,7 +33,7 @@ type attempt struct {
 	provided                            []load.Value  // the values that it has taken from responses for later workflows
 	tally                               stats.Tally
 	plain                               plainSum // counts like tally, but without package stats
-	limitsErr                           error    // set if the engine was not given its worker's limits
+	limitsErr                           error    // set if the engine was not given its worker's limits, or its files
 }
 
 // arrival is a request, or an iteration. Its number determines its row of data and its generated values.
@@ -84,6 +84,10 @@ func (o *observed) Run(ctx context.Context, env core.Env, given load.Assignment,
 	a.last, a.limitsErr = a.began, equal("the maximum in flight", given.MaxInFlight, e.Config.MaxInFlight)
 	if given.Drain != 0 || !m.faults.tookRareBranch("worker/no-drain") {
 		a.limitsErr = cmp.Or(a.limitsErr, equal("the time to drain", given.Drain, e.Config.Drain))
+	}
+	isUnread := func(u load.Upload) bool { return u.Content == nil }
+	if e.Config.ReadFiles != nil && given.Gate() == nil && slices.ContainsFunc(given.Target.Uploads, isUnread) {
+		a.limitsErr = errors.New("it may send, and its files are not read")
 	}
 	m.locked(func() {
 		j := m.job(given.Stream.Job)
@@ -144,8 +148,23 @@ func (m *Model) RunsReliably(s stats.Stream) (runs bool) {
 	return runs
 }
 
-// MeasurePhases gives every response the phases that only real engines measure. Call it before nodes boot.
-func (m *Model) MeasurePhases() { m.phases = true }
+// MeasureDetails gives every response what only real engines measure. Call it before nodes boot.
+func (m *Model) MeasureDetails() { m.hasDetails = true }
+
+// addDetails gives a sample its phases, its traffic and its error. No two of the numbers are equal.
+func addDetails(s *load.Sample) {
+	if s.Status == 0 {
+		s.Err = errNoResponse
+		return
+	}
+	took := s.End.Sub(s.Sent)
+	s.Phases = stats.Phases{
+		Lookup: took / 16, Connect: took / 8, TLS: took / 4, FirstByte: took / 2, Transfer: took / 32,
+	}
+	s.BytesSent, s.BytesReceived, s.Followed, s.Resent, s.Connected, s.Reused = 100, 900, 4, 1, 2, 3
+}
+
+var errNoResponse = errors.New("the target has not responded")
 
 // recorder counts what an engine records, and passes it on.
 type recorder struct {
@@ -188,9 +207,8 @@ func (r *recorder) NotStarted(n int) {
 
 // Done implements load.Recorder.
 func (r *recorder) Done(s load.Sample) {
-	if took := s.End.Sub(s.Sent); r.model.phases && s.Status != 0 {
-		s.Phases = stats.Phases{Lookup: took / 16, Connect: took / 8, TLS: took / 4, FirstByte: took / 2}
-		s.Phases.Transfer = took / 32
+	if r.model.hasDetails {
+		addDetails(&s)
 	}
 	var steps []load.Step
 	if i := r.attempt.Target.Iteration; i != nil && s.Outcome != stats.NotSent && !r.attempt.hasSteps {
@@ -203,6 +221,10 @@ func (r *recorder) Done(s load.Sample) {
 		r.attempt.tally.Sent(s.Measured())
 		r.attempt.plain.add(&s)
 		r.attempt.attachExample(&s)
+		if r.model.hasDetails && len(steps) > 0 && s.Outcome == stats.OK {
+			s.Active = s.End.Sub(s.Sent) + 1
+			r.attempt.tally.Active(s.Active)
+		}
 	})
 	for i := range steps {
 		r.Step(steps[i].Name, s)
