@@ -32,8 +32,11 @@ func TestFixtureDeposits(t *testing.T) {
 			w.Workload(bank, fmt.Sprint("client", i), func(env core.Env) {
 				_ = env.Sleep(env.Context(), time.Duration(i)*time.Millisecond)
 				before := balance
-				if amount >= 50 && !fixture("fixed") {
+				if amount >= 50 {
 					_ = env.Sleep(env.Context(), 900*time.Microsecond)
+				}
+				if fixture("fixed") { // The fix keeps the sleep, so that it fits any shrunk schedule.
+					before = balance
 				}
 				balance = before + amount
 			})
