@@ -111,6 +111,7 @@ func (m *Manager) adoptJob(j *job, in *protocol.Adopt) {
 		s.givenUp.Store(given.GivenUp)
 		j.shares = append(j.shares, s)
 		m.applyPlanChanges(s, given.Workflow.Plan.Changes)
+		m.rules.shareAdopted(s, &given)
 		for i, shard := range given.Split.Shards {
 			if s.opened {
 				s.attempts = append(s.attempts, m.adoptAttempt(s, shard, given.Attempts[i]))

@@ -247,6 +247,9 @@ func (r *rules) calling(c duty.Call) {
 		if a != nil && in.Deadline > 0 && a.share.job.ended() {
 			r.Fail("an ended job gets no time to run", "%v of %v gets %v", a, a.share.job, in.Deadline)
 		}
+		if in.Deadline > 0 && in.GivenUp {
+			r.Fail("a share that is given up gets no time to run", "%v gets %v", in.Stream, in.Deadline)
+		}
 		if in.Deadline > 0 && r.m.withoutGate.Load() {
 			r.Fail("no load starts that the next heartbeat would stop", "%v gets %v to run, but the gate is lost",
 				in.Stream, in.Deadline)
@@ -355,6 +358,21 @@ func (r *rules) adopted(j *job, in *protocol.Adopt) {
 		slices.Contains(r.hello.Adopt, j.id) {
 		r.Fail("a job is expected until the last part of its adoption", "%v lacks parts, but %s",
 			j, r.describeStanding())
+	}
+}
+
+// shareAdopted checks that a new share has all that its adoption says.
+func (r *rules) shareAdopted(s *share, given *protocol.AdoptedShare) {
+	if r == nil {
+		return
+	}
+	kept := protocol.AdoptedShare{
+		Workflow: s.workflow, Split: s.split, Measure: s.measure, GivenUp: s.givenUp.Load(), Attempts: given.Attempts,
+	}
+	kept.Workflow.Plan.Changes = s.planChanges()
+	if found := duty.Difference(given, &kept, nil); found != "" {
+		r.Fail("an adopted share has all that its adoption says", "%s/%s differs: share%s", s.job.id, s.workflow.Name,
+			found)
 	}
 }
 

@@ -246,6 +246,7 @@ func (a *attempt) drainTally(now core.Instant) {
 		iterates := a.run.Target.Iteration != nil && len(a.run.Target.Iteration.Steps) > 0
 		a.recorded.Waiting = a.inFlight.update(now, a.tally.WarmUpEnd, &a.recorded, position, iterates)
 	}
+	a.worker.rules.drained(a, &a.recorded)
 	if a.run.Measure != nil {
 		a.soFar.add(&a.recorded)
 	}

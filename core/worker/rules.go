@@ -34,6 +34,8 @@ type watched struct {
 	claims   *duty.Claims
 	activity int          // activity count of the claims and the outbox at the last sleep
 	quietAt  core.Instant // the time of the worker's first sleep after the latest activity
+
+	untimed map[string]int64 // by step, the requests that have started and have no time yet
 }
 
 func newRules(w *Worker) *rules {
@@ -150,7 +152,7 @@ func (r *rules) started(a *attempt) {
 			"the request for %v is %v old, expected less than %v", a, age, a.lease.silence)
 	}
 	task, own := "attempt/"+name, &watched{attempt: a, claims: r.calls.Attempt(a.run.Stream), activity: -1}
-	r.attempts = append(r.attempts, own)
+	r.attempts, own.untimed = append(r.attempts, own), map[string]int64{}
 	r.Owe(core.Obligation{
 		Name: "the end of an engine is noticed", Subject: name,
 		Done: a.hasEnded, Served: func() bool { return r.Runs(task) },
