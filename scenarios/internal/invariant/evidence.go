@@ -35,8 +35,6 @@ func (e *evidence) add(o check.Observation) {
 	}
 	x := exhibit{Observation: o}
 	switch f := o.Event.(type) {
-	case fact.Opened:
-		x.job, x.stream = f.Stream.Job, f.Stream.String()
 	case fact.Applied:
 		x.job, x.stream = f.Stream.Job, f.Stream.String()
 		x.values = fmt.Sprintf("(%v), in all (%v)", f.Delta, f.Cumulative)
