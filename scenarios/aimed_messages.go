@@ -24,7 +24,7 @@ func (a *aimer) aimAtMessages() {
 	hinders := check.Draw(a.stage.Run, "further messages of a recovery are lost or late", false, a.longDelays != nil)
 	a.isDue = false
 	a.stage.World.AddRule("aimed fault", func(p sim.Packet) sim.Verdict {
-		if a.maxFaults == 0 || isLedgerPacket(p) {
+		if a.maxFaults == 0 || a.stage.audit.Settling || isLedgerPacket(p) {
 			return sim.NextRule()
 		}
 		kind := kinds.Of(p.Body)

@@ -304,12 +304,11 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 		target.Method, target.Uploads = "POST", []load.Upload{{Path: "a.png", Size: 2 << 20, SHA256: []byte{1}}}
 	}
 	spec.Deadline, spec.Extensions, spec.Extension = shortJob, protocol.MaxExtensions, time.Minute
-	submitted, err := r.stage.audit.Register(env, c, spec)
-	if err != nil || ctx.Err() != nil {
-		return // The reference model judges the error.
+	session := r.followUnlessStopped(env, c, spec)
+	if session == nil {
+		return
 	}
-	job, session := submitted.Job, c.Follow(submitted)
-	r.stage.audit.Witness(c, session, spec) // the invariants check what this session receives
+	job := session.Job()
 	dawdle := func(protocol.JobStatus) { _ = env.Sleep(context.Background(), 300*time.Millisecond) }
 	_, _ = session.Subscribe("slow", client.Callbacks{Status: dawdle})
 	_, _ = r.stage.audit.Status(env, c, job)
@@ -325,6 +324,19 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	if r.usesFiles && ctx.Err() == nil { // The gate is still storing the result.
 		_, _ = model.ListResults(ctx, c, "", 0)
 		r.stage.sleep(env, 400*time.Millisecond)
-		r.stage.runTogether(env, c, []protocol.JobSpec{r.spec("after", shortJob, 1)})
+		if next := r.followUnlessStopped(env, c, r.spec("after", shortJob, 1)); next != nil {
+			_, _ = next.Wait(ctx)
+		}
 	}
+}
+
+// followUnlessStopped submits a job of a client that may be stopped at any call. It returns nil if that fails.
+func (r *callsRun) followUnlessStopped(env core.Env, c *client.Client, spec protocol.JobSpec) *client.Session {
+	submitted, err := r.stage.audit.Register(env, c, spec)
+	if err != nil || env.Context().Err() != nil {
+		return nil // The reference model judges the error.
+	}
+	session := c.Follow(submitted)
+	r.stage.audit.Witness(c, session, spec) // the invariants check what this session receives
+	return session
 }

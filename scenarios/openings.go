@@ -61,7 +61,8 @@ func (r *settlingRun) applyOpening(moves []move) {
 	}
 	kinds := invariant.MessageKinds{}
 	r.stage.World.AddRule("opening", func(p sim.Packet) sim.Verdict {
-		if len(moves) == 0 || r.maxFaults == 0 || isLedgerPacket(p) || methodOf(kinds.Of(p.Body)) != moves[0].method {
+		isOver := len(moves) == 0 || r.stage.audit.Settling
+		if isOver || r.maxFaults == 0 || isLedgerPacket(p) || methodOf(kinds.Of(p.Body)) != moves[0].method {
 			return sim.NextRule()
 		}
 		m, label, near := moves[0], "move "+oneBased(len(moves)), r.aimAt(p, moves[0].method)

@@ -135,10 +135,14 @@ func (sc *Scenario) PlayOn(r *check.Run, host Host) { sc.start(newStage(r, sc.Sh
 func (sc *Scenario) OverTCP() bool { return len(sc.Faults) == 0 && !sc.InWorld }
 
 // Weight returns the scenario's weight in a long search; see simtest.Scenario. A generated scenario draws its cluster,
-// its jobs and its faults, so its runs keep differing long after they have reached all states.
+// its jobs and its faults, so its runs keep differing long after they have reached all states. A search adds the number
+// of rare states to the weight, and generated-messages has over a thousand, so the weights must be as large.
 func (sc *Scenario) Weight() int {
-	const ofGenerated = 32
-	if strings.HasPrefix(sc.ID, "generated") || sc.ID == "everything" {
+	const ofGenerated = 1000
+	switch {
+	case sc.ID == "generated-runs", sc.ID == "generated-job-files": // Most failures of the night are theirs.
+		return 4 * ofGenerated
+	case strings.HasPrefix(sc.ID, "generated"), sc.ID == "everything", sc.ID == "silent-drops":
 		return ofGenerated
 	}
 	return 1

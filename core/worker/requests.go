@@ -60,6 +60,10 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 	if err := run.Stream.Validate(); err != nil {
 		return none, rpc.Errorf(rpc.Invalid, "worker %s: %v", w.config.Name, err)
 	}
+	if run.Deadline > 0 && w.roundTrips.IsVague(run.Clock, w.env.Now()) {
+		return none, rpc.Errorf(rpc.Busy, "worker %s: the request was too long on its way to tell the job's time",
+			w.config.Name)
+	}
 	if err := w.awaitFiles(&run); err != nil {
 		return none, err
 	}

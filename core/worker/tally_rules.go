@@ -41,13 +41,20 @@ func (r *rules) checkCounted(a *attempt, what string, c *stats.Counts, times *st
 
 // checkWaiting checks the requests of steps that are reported as still in flight.
 func (r *rules) checkWaiting(a *watched, t *stats.Tally) {
+	if i := a.run.Target.Iteration; i == nil || len(i.Steps) == 0 {
+		return
+	}
+	a.untimed[""] += int64(t.Counts.Started) // all steps together
+	if t.Requests != nil {
+		a.untimed[""] -= int64(t.Requests.Measures.Service.Count())
+	}
 	for i := range t.Steps {
 		s := &t.Steps[i]
 		a.untimed[s.Name] += int64(s.Counts.Started) - int64(s.Service.Count())
 	}
 	for i := range t.Waiting {
-		if s := &t.Waiting[i]; s.Name != "" && int64(s.Service.Count()) > a.untimed[s.Name] {
-			r.Fail("a request with a time waits no longer", "%v has %d waiting requests of %s, expected at most %d", a,
+		if s := &t.Waiting[i]; int64(s.Service.Count()) > a.untimed[s.Name] {
+			r.Fail("a request with a time waits no longer", "%v has %d waiting requests of %q, expected at most %d", a,
 				s.Service.Count(), s.Name, a.untimed[s.Name])
 		}
 	}

@@ -128,20 +128,34 @@ func (r *RoundTrips) Add(sent, answered core.Instant) {
 	r.next = (r.next + 1) % len(r.ring)
 }
 
-// Bounds derives bounds on the job's clock from a reading received at now, and from the round trip of the reading's
-// heartbeat.
-func (r *RoundTrips) Bounds(reading Reading, now core.Instant) Bounds {
-	sent, answered := core.Instant(reading.Stamp), now
-	if reading.Latest == 0 || sent > now {
-		return Bounds{}
-	}
+// answered returns when the response to a heartbeat came, or now if none has.
+func (r *RoundTrips) answered(sent, now core.Instant) core.Instant {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, trip := range r.ring {
 		if trip.sent == sent && trip.answered != 0 {
-			answered = trip.answered
+			now = trip.answered
 		}
 	}
+	return now
+}
+
+// IsVague reports whether the heartbeat of a reading got its response so late, or not at all, that a wrong wall clock
+// could be neither noticed nor corrected. No load must begin with such a reading: its requests might count in windows
+// that the gate has closed. The sender's next try has a newer reading.
+func (r *RoundTrips) IsVague(reading Reading, now core.Instant) bool {
+	sent := core.Instant(reading.Stamp)
+	return reading.Latest != 0 && r.answered(sent, now).Sub(sent) > MaxReadingError
+}
+
+// Bounds derives bounds on the job's clock from a reading received at now, and from the round trip of the reading's
+// heartbeat.
+func (r *RoundTrips) Bounds(reading Reading, now core.Instant) Bounds {
+	sent := core.Instant(reading.Stamp)
+	if reading.Latest == 0 || sent > now {
+		return Bounds{}
+	}
+	answered := r.answered(sent, now)
 	return Bounds{
 		earliest: stats.NewClock(reading.Earliest, time.Duration(answered)),
 		latest:   stats.NewClock(reading.Latest, time.Duration(sent)), known: true, measured: reading.Measured,

@@ -56,3 +56,16 @@ func TestWithoutAReadingTheWallClockIsUsed(t *testing.T) {
 	require.Equal(t, epoch, clock.At(7))
 	require.Zero(t, ahead)
 }
+
+func TestAReadingIsVagueIfItsHeartbeatHadNoPromptResponse(t *testing.T) {
+	const second = core.Instant(time.Second)
+	var trips RoundTrips
+	trips.Add(1*second, 2*second)
+	trips.Add(3*second, 6*second)
+	of := func(sent core.Instant) Reading { return Reading{Stamp: uint64(sent), Earliest: 1, Latest: 1} }
+	require.False(t, trips.IsVague(of(1*second), 60*second), "the reading itself may be late")
+	require.True(t, trips.IsVague(of(3*second), 6*second))
+	require.False(t, trips.IsVague(of(7*second), 8*second), "the response may be on its way")
+	require.True(t, trips.IsVague(of(7*second), 10*second))
+	require.False(t, trips.IsVague(Reading{}, 60*second))
+}
