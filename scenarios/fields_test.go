@@ -82,7 +82,7 @@ func watchSuite(t *testing.T) (play func(*scenarios.Scenario) func(*check.Run), 
 		}
 	}
 	return play, func() {
-		const rounds = 40
+		const rounds = 60
 		for round := uint64(0); round < rounds && len(coverage.Missing()) > 0; round++ {
 			t.Logf("further runs, because %s", strings.Join(coverage.Missing(), ", and "))
 			for _, sc := range scenarios.All() {

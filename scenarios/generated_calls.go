@@ -300,8 +300,7 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	ctx, model := env.Context(), r.stage.audit.Model
 	spec := r.spec(visitJob, 2*shortJob, 1)
 	if r.usesFiles {
-		target := &spec.Workflows[0].Target
-		target.Method, target.Uploads = "POST", []load.Upload{{Path: "a.png", Size: 2 << 20, SHA256: []byte{1}}}
+		addUpload(&spec.Workflows[0])
 	}
 	spec.Deadline, spec.Extensions, spec.Extension = shortJob, protocol.MaxExtensions, time.Minute
 	session := r.followUnlessStopped(env, c, spec)
@@ -324,7 +323,12 @@ func (r *callsRun) visit(env core.Env, c *client.Client) {
 	if r.usesFiles && ctx.Err() == nil { // The gate is still storing the result.
 		_, _ = model.ListResults(ctx, c, "", 0)
 		r.stage.sleep(env, 400*time.Millisecond)
-		if next := r.followUnlessStopped(env, c, r.spec("after", shortJob, 1)); next != nil {
+		after := r.spec("after", time.Second, 1)
+		after.Workflows = append(after.Workflows, after.Workflows[0])
+		after.Workflows[1].Name, after.Workflows[1].After = "second", []string{"wf"}
+		addUpload(&after.Workflows[0])
+		addUpload(&after.Workflows[1])
+		if next := r.followUnlessStopped(env, c, after); next != nil {
 			_, _ = next.Wait(ctx)
 		}
 	}
@@ -339,4 +343,9 @@ func (r *callsRun) followUnlessStopped(env core.Env, c *client.Client, spec prot
 	session := c.Follow(submitted)
 	r.stage.audit.Witness(c, session, spec) // the invariants check what this session receives
 	return session
+}
+
+// addUpload makes a workflow send a large file of its own.
+func addUpload(w *protocol.WorkflowSpec) {
+	w.Target.Method, w.Target.Uploads = "POST", []load.Upload{{Path: w.Name + ".png", Size: 2 << 20, SHA256: []byte{1}}}
 }

@@ -26,10 +26,10 @@ func (g *Jobs) target(after []string) load.Target {
 		Method: "GET", Timeout: time.Second,
 		URL: drawIf(g, queueing, "target", "http://shop/", "http://SHOP:80/", "https://shop/", "http://shop:81/",
 			"http://"+Forbidden+"/"),
-		Provide: []load.Provide{{Name: "token", Header: "X-Token"}},
+		Provide: []load.Provide{{Name: "token", Header: "X-Token"}, {Name: "cart", Cookie: "cart"}},
 	}
 	for _, name := range after {
-		t.URL += strings.ReplaceAll("${w.token}/${w.sent}/${w.ok}/${w.failed}/", "w.", name+".")
+		t.URL += strings.ReplaceAll("${w.token}/${w.cart}/${w.sent}/${w.ok}/${w.failed}/", "w.", name+".")
 	}
 	if !drawIf(g, settings, "has settings", false, true) {
 		return t

@@ -48,7 +48,7 @@ func fillPlaceholders(
 func (f *filler) withTokens(t load.Target) load.Target {
 	byName := func(a, b load.Value) int { return strings.Compare(a.Name, b.Name) }
 	for _, v := range slices.SortedFunc(slices.Values(f.used), byName) {
-		if strings.HasSuffix(v.Name, ".token") {
+		if strings.HasSuffix(v.Name, ".token") || strings.HasSuffix(v.Name, ".cart") { // a cart is from a cookie
 			t.Secrets = append(slices.Clip(t.Secrets), v)
 		} else if t.Iteration == nil && v.Value != "" && !t.HasSecret(v.Name) {
 			t.Filled = append(slices.Clip(t.Filled), v)
