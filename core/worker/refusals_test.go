@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/windtunnel/windtunnel/core/internal/jobclock"
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/wire"
@@ -62,6 +63,11 @@ func TestARefusedRequestChangesNothing(t *testing.T) {
 			// The newest heartbeat that the manager has seen (Stamp) is more than the limit Silence ago.
 			return another(s, func(run *protocol.Run) { run.Stamp, run.Silence = 1, time.Second })
 		}},
+		{"a reading of the job's clock for an old, unanswered heartbeat", protocol.MethodRun, rpc.Busy,
+			func(s *stage) wire.Message {
+				s.sleep(jobclock.MaxReadingError)
+				return another(s, func(run *protocol.Run) { run.Clock = jobclock.Reading{Stamp: 1, Latest: 1} })
+			}},
 		{"run, stale", protocol.MethodRun, rpc.NotOwner, func(s *stage) wire.Message {
 			run := s.request(time.Minute)
 			run.Token, run.Deadline = 4, 2*time.Hour

@@ -7,7 +7,7 @@
 //	gate --Reading--> manager --Reading--> worker
 //
 // A wall clock within the bounds is more precise than they are, and is used. A wall clock outside the bounds is
-// certainly wrong.
+// certainly wrong. Wide bounds are of no use for either, so a node refuses new load until it gets a better reading.
 package jobclock
 
 import (
