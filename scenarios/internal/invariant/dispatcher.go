@@ -73,7 +73,7 @@ func (d *dispatcher) Observe(o check.Observation) error {
 				*ignoring |= 1 << index
 			default:
 				d.broken = m.Name()
-				return d.evidence.attach(err, o)
+				return d.evidence.attach(d.broken, err, o)
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func (d *dispatcher) Scan() error {
 		}
 		if err := m.scanner.Scan(); err != nil {
 			d.broken = m.Name()
-			return d.evidence.attach(err, check.Observation{})
+			return d.evidence.attach(d.broken, err, check.Observation{})
 		}
 	}
 	return nil
@@ -116,7 +116,7 @@ func (d *dispatcher) End() error {
 	for _, m := range d.members {
 		if err := m.End(); err != nil {
 			d.broken = m.Name()
-			return d.evidence.attach(err, check.Observation{})
+			return d.evidence.attach(d.broken, err, check.Observation{})
 		}
 	}
 	return nil

@@ -64,10 +64,19 @@ func (e *evidence) add(o check.Observation) {
 	e.facts = append(e.facts, x)
 }
 
+// isAboutCounts reports whether entries and pushes explain the failures of an invariant. In a report they replace the
+// chain of causes, which explains other failures better.
+func isAboutCounts(invariant string) bool {
+	return slices.Contains([]string{
+		Conservation, Once, SameResult, LateEntries, AggregateOnce, Duplicates, Quantiles, WholeSnapshots,
+		ClientOrder,
+	}, invariant)
+}
+
 // attach adds the last facts about the streams that an error names, or else about its jobs. o is the fact that has
 // broken the invariant, if there is one. An error that has causes of its own stays as it is.
-func (e *evidence) attach(err error, o check.Observation) error {
-	if _, hasCauses := errors.AsType[*check.Earlier](err); hasCauses {
+func (e *evidence) attach(invariant string, err error, o check.Observation) error {
+	if _, hasCauses := errors.AsType[*check.Earlier](err); hasCauses || !isAboutCounts(invariant) {
 		return err
 	}
 	shown := e.named(err, func(x *exhibit) string { return x.stream })

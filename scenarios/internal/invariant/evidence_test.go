@@ -22,12 +22,14 @@ func TestAFailureShowsTheLastEntriesOfTheStreamThatItNames(t *testing.T) {
 			e.add(check.Observation{Node: "g1", Event: fact.Applied{Stream: s, N: n + 1, Delta: stats.Counts{OK: 7}}})
 		}
 	}
-	failure, is := errors.AsType[*check.Earlier](e.attach(fmt.Errorf("%v is miscounted", named), check.Observation{}))
+	miscounted := fmt.Errorf("%v is miscounted", named)
+	require.Same(t, miscounted, e.attach(NoPushUnderReject, miscounted, check.Observation{}), "its causes say more")
+	failure, is := errors.AsType[*check.Earlier](e.attach(Conservation, miscounted, check.Observation{}))
 	require.True(t, is)
 	require.Len(t, failure.Causes, maxExhibits)
 	for i, shown := range failure.Causes {
 		require.Regexp(t, fmt.Sprintf(`/a/.* entry %d .*ok 7`, 21-maxExhibits+i), shown.Text)
 	}
 	unrelated := errors.New("job j2 is late")
-	require.Same(t, unrelated, e.attach(unrelated, check.Observation{}))
+	require.Same(t, unrelated, e.attach(Conservation, unrelated, check.Observation{}))
 }
