@@ -103,3 +103,43 @@ func (a *aimer) delayPacket(delay time.Duration) sim.Verdict {
 	}
 	return sim.DeliverAfter(delay)
 }
+
+// hinderNewOrders returns a function. Once that is called, half of the orders of a kind that the run has not seen yet
+// are lost or late, so the most unusual orders are hit most.
+func (a *aimer) hinderNewOrders() (begin func()) {
+	const maxHits = 8
+	kinds, seen, hitsLeft := invariant.MessageKinds{}, map[string]bool{}, 0
+	// Nothing overtakes the most urgent messages on their connection, so these must outlive their sender.
+	restartsLeft := 0
+	if a.stage.audit.Shape.Durable() {
+		restartsLeft = check.Draw(a.stage.Run, "late orders that outlive their sender", 0, 0, 0, 5)
+	}
+	w := a.stage.World
+	w.AddRule("new orders", func(p sim.Packet) sim.Verdict {
+		from, to := p.Link.From, p.Link.To
+		if !(topo.IsGate(from) && topo.IsManager(to) || topo.IsManager(from) && topo.IsWorker(to)) {
+			kinds.Name(p.Body) // records the method of a request, for its response
+			return sim.NextRule()
+		}
+		kind := kinds.Detailed(p.Body)
+		isNew := !seen[kind]
+		seen[kind] = true
+		if !isNew || hitsLeft == 0 || a.stage.audit.Settling || !w.Chance(choice.Fault, "a fault hits "+kind, 1, 2) {
+			return sim.NextRule()
+		}
+		hitsLeft--
+		if restartsLeft > 0 && strings.HasPrefix(kinds.Name(p.Body), invariant.ResponseTo) {
+			restartsLeft--
+			near := a.aimAt(p, kind)
+			w.After(0, "aim", func() { a.inject(aimedFault{kind: crashSender}, near) })
+			return a.delayPacket(6 * quickTimeout)
+		}
+		return a.delayPacket(check.Draw(a.stage.Run, kind+" is delayed by", 0, 3*quickTimeout))
+	})
+	return func() {
+		hitsLeft = maxHits
+		if check.Draw(a.stage.Run, "usual orders count as new", false, false, false, true) {
+			clear(seen)
+		}
+	}
+}

@@ -3,7 +3,6 @@ package scenarios
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core"
@@ -18,7 +17,6 @@ import (
 	"github.com/windtunnel/windtunnel/scenarios/internal/topo"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
-	"github.com/windtunnel/windtunnel/sim/choice"
 )
 
 // generatedOrders returns the scenario in which the gate decides to stop or to move some load, for each reason that it
@@ -214,45 +212,5 @@ func (r *settlingRun) playDecision(env core.Env, c *client.Client) {
 func (r *settlingRun) sleepUntil(env core.Env, poll time.Duration, holds func() bool) {
 	for until := r.stage.World.Now() + 15*time.Second; !holds() && r.stage.World.Now() < until; {
 		r.stage.sleep(env, poll)
-	}
-}
-
-// hinderNewOrders returns a function. Once that is called, half of the orders of a kind that the run has not seen yet
-// are lost or late, so the most unusual orders are hit most.
-func (a *aimer) hinderNewOrders() (begin func()) {
-	const maxHits = 8
-	kinds, seen, hitsLeft := invariant.MessageKinds{}, map[string]bool{}, 0
-	// Nothing overtakes the most urgent messages on their connection, so these must outlive their sender.
-	restartsLeft := 0
-	if a.stage.audit.Shape.Durable() {
-		restartsLeft = check.Draw(a.stage.Run, "late orders that outlive their sender", 0, 0, 0, 5)
-	}
-	w := a.stage.World
-	w.AddRule("new orders", func(p sim.Packet) sim.Verdict {
-		from, to := p.Link.From, p.Link.To
-		if !(topo.IsGate(from) && topo.IsManager(to) || topo.IsManager(from) && topo.IsWorker(to)) {
-			kinds.Name(p.Body) // records the method of a request, for its response
-			return sim.NextRule()
-		}
-		kind := kinds.Detailed(p.Body)
-		isNew := !seen[kind]
-		seen[kind] = true
-		if !isNew || hitsLeft == 0 || a.stage.audit.Settling || !w.Chance(choice.Fault, "a fault hits "+kind, 1, 2) {
-			return sim.NextRule()
-		}
-		hitsLeft--
-		if restartsLeft > 0 && strings.HasPrefix(kinds.Name(p.Body), invariant.ResponseTo) {
-			restartsLeft--
-			near := a.aimAt(p, kind)
-			w.After(0, "aim", func() { a.inject(aimedFault{kind: crashSender}, near) })
-			return a.delayPacket(6 * quickTimeout)
-		}
-		return a.delayPacket(check.Draw(a.stage.Run, kind+" is delayed by", 0, 3*quickTimeout))
-	})
-	return func() {
-		hitsLeft = maxHits
-		if check.Draw(a.stage.Run, "usual orders count as new", false, false, false, true) {
-			clear(seen)
-		}
 	}
 }

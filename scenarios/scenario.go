@@ -136,7 +136,7 @@ func (sc *Scenario) OverTCP() bool { return len(sc.Faults) == 0 && !sc.InWorld }
 
 // Weight returns the scenario's weight in a long search; see simtest.Scenario. A generated scenario draws its cluster,
 // its jobs and its faults, so its runs keep differing long after they have reached all states. A search adds the number
-// of rare states to the weight, and generated-messages has over a thousand, so the weights must be as large.
+// of rare states to the weight, and generated-messages has so many that small weights would not count.
 func (sc *Scenario) Weight() int {
 	const ofGenerated = 1000
 	switch {

@@ -58,7 +58,7 @@ func (m *Manager) split(in *protocol.Dispatch) (*protocol.Split, error) {
 		return nil, rpc.Errorf(rpc.Busy, "job %s: another manager of %s was meant", in.Job, m.config.Datacenter)
 	}
 	if j == nil && m.roundTrips.IsVague(in.Clock, m.env.Now()) {
-		return nil, rpc.Errorf(rpc.Busy, "job %s: the request was too long on its way to tell the job's time", in.Job)
+		return nil, rpc.Errorf(rpc.Busy, "job %s: the job's time is uncertain after a late heartbeat", in.Job)
 	}
 	// An attempt that was adopted from an earlier manager may have shared the cores of another attempt. If that other
 	// attempt has ended, give the adopted attempt cores of its own before any go to this request.

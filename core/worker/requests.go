@@ -61,7 +61,7 @@ func (w *Worker) accept(run protocol.Run) (protocol.Running, error) {
 		return none, rpc.Errorf(rpc.Invalid, "worker %s: %v", w.config.Name, err)
 	}
 	if run.Deadline > 0 && w.roundTrips.IsVague(run.Clock, w.env.Now()) {
-		return none, rpc.Errorf(rpc.Busy, "worker %s: the request was too long on its way to tell the job's time",
+		return none, rpc.Errorf(rpc.Busy, "worker %s: the job's time is uncertain after a late heartbeat",
 			w.config.Name)
 	}
 	if err := w.awaitFiles(&run); err != nil {
