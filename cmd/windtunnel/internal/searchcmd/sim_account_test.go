@@ -64,13 +64,9 @@ func TestSimAndItsMergeAccountForEveryEnd(t *testing.T) {
 }
 
 func TestSimWithoutARunIsNoSuccess(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("the clock is too coarse for a time that is over before the first run")
-	}
 	var out bytes.Buffer
 	c, s := &console.Console{Ctx: t.Context(), Out: &out, Err: &out}, &SimCommand{Out: t.TempDir()}
-	search := explore.Campaign{Scenarios: []explore.Scenario{sleepScenario("s", neverFail)}, For: time.Nanosecond}
-	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.runAndReport(c, search, nil)))
+	require.Equal(t, exitcode.NotStarted, c.ExitCode(s.runAndReport(c, explore.Campaign{Seeds: 1}, nil)))
 	require.Contains(t, out.String(), "nothing was checked")
 }
 
