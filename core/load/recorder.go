@@ -94,6 +94,7 @@ type Sample struct {
 	Reused        uint32 // requests that were sent over a connection that existed before
 
 	Active   time.Duration // how long an iteration took without its pauses; 0 for a request
+	Offset   time.Duration // of a step: from the planned start of its iteration to Planned
 	Phases   stats.Phases  // from Sent to End; zero if they were not measured
 	Exchange *Exchange     // nil unless an ExchangeRecorder wants it
 	Values   ValueSource   // the values that the request used; may be nil; valid only while it is recorded

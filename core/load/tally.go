@@ -87,6 +87,7 @@ func (t *Tally) Done(sample Sample) {
 // Step implements StepRecorder.
 func (t *Tally) Step(name string, sample Sample) {
 	measured := sample.Measured()
+	measured.Carried = t.isCarried(&sample)
 	s := t.lock()
 	s.tallies[t.classOf(&sample)].Step(t.countedAs(name), measured)
 	s.mu.Unlock()

@@ -34,6 +34,11 @@ func (t *Tally) classOf(s *Sample) class {
 	return measuredFully
 }
 
+// isCarried reports whether a step is measured although its iteration has begun in the warm-up.
+func (t *Tally) isCarried(s *Sample) bool {
+	return t.Now != nil && s.Planned >= t.WarmUpEnd && s.Planned.Add(-s.Offset) < t.WarmUpEnd
+}
+
 // moveTally adds from, a tally of requests of class c, to into, and empties from. It returns false if the sum does not
 // fit.
 func (c class) moveTally(from, into *stats.Tally) bool {

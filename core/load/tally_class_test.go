@@ -44,3 +44,15 @@ func TestWhatIsMeasuredOfARequest(t *testing.T) {
 		}
 	}
 }
+
+func TestAMeasuredStepIsCarriedIfItsIterationBeganInTheWarmUp(t *testing.T) {
+	tally, drained := Tally{Now: func() core.Instant { return 0 }, WarmUpEnd: 10}, stats.Tally{}
+	for _, s := range []Sample{
+		{Planned: 9, Offset: 5}, {Planned: 15, Offset: 5}, {Planned: 12, Offset: 5, Outcome: stats.NotSent},
+		{Planned: 14, Offset: 5, Held: true}, {Planned: 14, Offset: 5, Settled: true}, {Planned: 10, Offset: 1},
+	} {
+		tally.Step("poll", s)
+	}
+	tally.Drain(&drained)
+	require.EqualValues(t, 2, drained.Measured.Steps[0].Carried, "only the last two")
+}

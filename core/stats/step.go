@@ -24,6 +24,7 @@ type Step struct {
 	Counts  Counts // how often the step ran, by outcome
 	Service Sketch // duration of each run of the step that was sent and not interrupted
 	Causes  Causes
+	Carried uint64 // runs that were sent and are measured, although their iterations have begun in the warm-up
 }
 
 // Fields implements wire.Message.
@@ -32,11 +33,15 @@ func (s *Step) Fields(c *wire.Coder) {
 	wire.Nested(c, 2, &s.Counts)
 	wire.Nested(c, 3, &s.Service)
 	wire.List(c, 4, (*[]Cause)(&s.Causes))
+	c.Uint64(5, &s.Carried)
 }
 
 // add counts a sample.
 func (s *Step) add(sample *Sample) {
 	s.Counts.add(sample)
+	if sample.Carried && !sample.Held && sample.Outcome != NotSent {
+		s.Carried++
+	}
 	if sample.isMeasured() {
 		s.Service.Add(sample.Service)
 	}
@@ -57,7 +62,7 @@ func (s *Step) count(o *Step) bool {
 	if !ok || !s.Service.Merge(&o.Service) {
 		return false
 	}
-	s.Counts = sum
+	s.Counts, s.Carried = sum, s.Carried+o.Carried
 	return true
 }
 

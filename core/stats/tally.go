@@ -46,6 +46,7 @@ type Sample struct {
 	Renewals uint32 // see Counts.Renewals
 	// A poll is counted twice: as Held without its outcome, and as Settled with nothing else. See Counts.Held.
 	Held, Settled bool
+	Carried       bool // see Step.Carried
 
 	BytesSent, BytesReceived uint64
 	Connected                uint32 // connections that were made

@@ -213,6 +213,7 @@ func (it *iteration) report(step string, sample load.Sample, hasSent bool) {
 		return
 	}
 	if step != "" {
+		sample.Offset = sample.Planned.Sub(it.whole.Planned)
 		to.Step(step, sample)
 		sample.Exchange = nil // already recorded with the step
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
 	"github.com/windtunnel/windtunnel/internal/loadtest/results"
+	"github.com/windtunnel/windtunnel/internal/loadtest/series"
 	"github.com/windtunnel/windtunnel/internal/loadtest/threshold"
 )
 
@@ -149,44 +150,39 @@ func (p *part) causeOfShare(isStalled, acceptsLoss bool) (_ uncertainty, found b
 func (e *Ending) carriedOver(c *threshold.Condition, known *evidence) (n uint64) {
 	for _, t := range known.measured.Totals() {
 		isOpen := func(p results.Plan) bool { return p.Workflow == t.Workflow && !p.Closed }
-		whole, selected := workflowsOf(known.result, t.Workflow), c.StepsIn(t.Workflow)
+		whole := workflowsOf(known.result, t.Workflow)
 		if known.warmUp == 0 || len(whole) == 0 || !known.result.State.Terminal() ||
 			!slices.ContainsFunc(e.Plan, isOpen) || !c.Of.Includes(t.Datacenter, t.Workflow) {
 			continue
 		}
-		var before []string
-		for _, planned := range known.course.Steps(t.Workflow) {
-			name := planned.Name
-			if len(before) >= stats.MaxSteps {
-				break // The other steps are counted together.
+		for i := range t.Tally.Steps {
+			if s := &t.Tally.Steps[i]; c.StepsIn(t.Workflow).Has(s.Name) {
+				n += max(s.Carried, estimateCarried(s, t.Tally, whole[0], known.course.Steps(t.Workflow)))
 			}
-			if selected.Has(name) {
-				// A step that repeats has more than one request for each iteration.
-				w := whole[0]
-				each := float64(sentBy(w.Steps, name)) / max(reaching(w.Totals, w.Steps, before), 1)
-				own := float64(reaching(t.Tally.Counts, t.Tally.Steps, before) * max(each, 1))
-				n += subOrZero(sentBy(t.Tally.Steps, name), uint64(own))
-			}
-			before = append(before, name)
 		}
 	}
 	return n
 }
 
-// sentBy returns the requests of the named step.
-func sentBy(steps stats.Steps, name string) uint64 {
-	if i := slices.IndexFunc(steps, func(s stats.Step) bool { return s.Name == name }); i >= 0 {
-		return steps[i].Counts.Sent()
+// estimateCarried returns the measured requests of a step beyond those that the measured iterations explain. It stands
+// in for stats.Step.Carried in results of an earlier release, whose workers count neither that nor polls and renewals.
+// With a current worker, it is never more than Carried.
+func estimateCarried(s *stats.Step, measured *stats.Tally, whole *protocol.WorkflowResult, plan []series.Step) uint64 {
+	at := slices.IndexFunc(plan, func(p series.Step) bool { return p.Name == s.Name })
+	i := slices.IndexFunc(whole.Steps, func(w stats.Step) bool { return w.Name == s.Name })
+	if at < 0 || i < 0 || whole.Steps[i].Counts.Settled+whole.Totals.Renewals > 0 {
+		return 0
 	}
-	return 0
+	each := float64(whole.Steps[i].Counts.Sent()) / max(reaching(whole.Totals, whole.Steps, plan[:at]), 1)
+	return subOrZero(s.Counts.Sent(), uint64(reaching(measured.Counts, measured.Steps, plan[:at])*max(each, 1)))
 }
 
 // reaching returns how many iterations at most have come past the steps before a step: all that have not failed, and
 // as many failed ones as the other steps have errors.
-func reaching(iterations stats.Counts, steps stats.Steps, before []string) float64 {
+func reaching(iterations stats.Counts, steps stats.Steps, before []series.Step) float64 {
 	var later uint64
 	for i := range steps {
-		if !slices.Contains(before, steps[i].Name) {
+		if !slices.ContainsFunc(before, func(p series.Step) bool { return p.Name == steps[i].Name }) {
 			later += steps[i].Counts.Errors()
 		}
 	}

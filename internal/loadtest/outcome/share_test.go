@@ -69,7 +69,12 @@ func TestTheRateOfAnOpenPlanLeavesOutIterationsOfTheWarmUp(t *testing.T) {
 		}
 	}
 	type n = stats.Counts
+	polled := tally(n{OK: 100}, n{OK: 100}, n{OK: 960, Settled: 800})
+	polled.Steps[1].Carried = 60
 	for want, c := range map[string][2]stats.Tally{
+		// The second step needs one try in the warm-up, and nine afterwards.
+		"90/s": {tally(n{OK: 200}, n{OK: 200}, n{OK: 1000, Settled: 800}), polled},
+		// The other results are of an earlier release, without the count Carried.
 		"10/s": {tally(n{OK: 200}, n{OK: 200}, n{OK: 200}), tally(n{OK: 100}, n{OK: 100}, n{OK: 160})},
 		"30/s": { // The second step has three tries.
 			tally(n{OK: 200}, n{OK: 200}, n{OK: 600}), tally(n{OK: 100}, n{OK: 100}, n{OK: 480}),

@@ -280,6 +280,7 @@ func (r *serviceRun) proceed(v *visit, now core.Instant) (pause time.Duration, h
 
 func (r *serviceRun) record(v *visit, now core.Instant) {
 	v.sample.End, v.request, v.isFirst = now, nil, false
+	v.sample.Offset = v.sample.Planned.Sub(v.whole.Planned)
 	if name := r.steps[v.current()].Name; name != "" {
 		r.to.Step(name, v.sample)
 		r.to.Request(v.sample)
@@ -291,6 +292,7 @@ func (r *serviceRun) record(v *visit, now core.Instant) {
 func (r *serviceRun) end(v *visit, now core.Instant) {
 	s := v.sample
 	for _, poll := range v.tries.Settle(s.Outcome) { // Only the last step polls.
+		poll.Offset = poll.Planned.Sub(v.whole.Planned)
 		r.to.Step(r.steps[v.step].Name, poll)
 		r.to.Request(poll)
 	}

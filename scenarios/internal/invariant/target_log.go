@@ -157,21 +157,16 @@ func (l *targetLog) figure(t generate.Threshold, requests []*Request) bounds {
 }
 
 // withoutCarried returns how many requests count for a rate. In an open plan, those of iterations that have begun in
-// the warm-up do not. Counts cannot tell them from the others if steps fail or repeat, or if there are no others.
+// the warm-up do not, unless there are no others.
 func (l *targetLog) withoutCarried(requests []*Request) bounds {
-	all := bounds{high: float64(len(requests))}
+	var own float64
 	for _, r := range requests {
 		i := slices.IndexFunc(l.workflows, func(w protocol.WorkflowSpec) bool { return w.Name == r.Stream.Workflow })
 		if w := &l.workflows[i]; w.Plan.Closed || r.Began >= l.warmUp(w) {
-			all.low++
+			own++
 		}
 	}
-	isIrregular := func(r *Request) bool { return r.Outcome != stats.OK || r.IsInterrupted }
-	repeats := slices.ContainsFunc(l.file.Steps, func(s load.Step) bool { return s.Tries > 1 || s.RenewOn != "" })
-	if all.low > 0 && !repeats && l.counts.NoResources == 0 && !slices.ContainsFunc(l.requests, isIrregular) {
-		all.high = all.low
-	}
-	return all
+	return bounds{own, cmp.Or(own, float64(len(requests)))}
 }
 
 // ofResponses returns a figure of the outcomes or the response times of some requests.
