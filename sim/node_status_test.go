@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/sim/choice"
 	"github.com/windtunnel/windtunnel/sim/trace"
 )
 
@@ -125,4 +126,16 @@ func TestFaultsEndIsAfterTheLastEpisode(t *testing.T) {
 	require.Greater(t, w.FaultsEnd(), time.Second)
 	require.LessOrEqual(t, w.FaultsEnd(), 21*time.Second)
 	mustRun(t, w)
+}
+
+func TestAStallWithoutWeightNeverHappens(t *testing.T) {
+	for level, want := range map[int]time.Duration{3: 10 * ms, 4: 0} {
+		chooser := choice.NewReplayer(map[string]int{"stall n#0/boot 0": level}, nil)
+		w := NewWorld(Config{Stalls: StallWeights{1, 0, 0, 1, 0}, Chooser: chooser})
+		n := w.AddNode("n", idleNode)
+		w.Workload(w.AddNode("clock", nil), "main", func(env core.Env) { _ = env.Sleep(env.Context(), time.Second) })
+		w.Run()
+		require.Empty(t, chooser.NeverAsked())
+		require.Equal(t, want, n.Delayed())
+	}
 }

@@ -143,8 +143,9 @@ func (w *World) drawReady(t *task) (stall time.Duration, rank uint16) {
 		t.rankStream.Skip()
 	}
 	if weights := t.env.node.stalls; weights != nil {
-		stall = stallLengths[t.stalls.Ask(w.chooser, len(weights), weights[:])]
-		if stall > 0 {
+		// A fuzzer, or a replay with other settings, may choose a stall that the node cannot have.
+		if level := t.stalls.Ask(w.chooser, len(weights), weights[:]); level > 0 && weights[level] > 0 {
+			stall = stallLengths[level]
 			t.env.node.stalled++
 		}
 	}
