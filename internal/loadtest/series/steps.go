@@ -10,18 +10,22 @@ import (
 type activity struct {
 	last int64  // the index of the last window in which the step has sent
 	sent uint64 // 0 if the workers report no sends; last is then a window in which requests ended
+	// repeats counts the responses after which the step was sent again: polls, and ends of sessions.
+	repeats uint64
 }
+
+// runs returns how many iterations have reached the step.
+func (a activity) runs() uint64 { return a.sent - min(a.repeats, a.sent) }
 
 // noteSteps records that the steps of p, one workflow's statistics in one datacenter, were active in window k.
 func (r *Recorder) noteSteps(k int64, p *stats.Part) {
 	for i := range p.Tally.Steps {
-		at, sent := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, p.Tally.Steps[i].Counts.Started
-		switch a, known := r.steps[at]; {
-		case !known:
-			r.steps[at] = activity{k, sent}
-		case sent > 0 || a.sent == 0:
-			r.steps[at] = activity{max(a.last, k), a.sent + sent}
+		at, n := place{workflow: p.Workflow, step: p.Tally.Steps[i].Name}, &p.Tally.Steps[i].Counts
+		a, known := r.steps[at]
+		if !known || (n.Started > 0 || a.sent == 0) && k > a.last {
+			a.last = k
 		}
+		r.steps[at] = activity{a.last, a.sent + n.Started, a.repeats + n.Held + n.Renewals}
 	}
 }
 
@@ -31,9 +35,8 @@ func (r *Recorder) uncountSteps(w *stats.Window) {
 		p := &w.Parts[i]
 		for k := range p.Tally.Steps {
 			at := place{workflow: p.Workflow, step: p.Tally.Steps[k].Name}
-			a := r.steps[at]
-			a.sent -= p.Tally.Steps[k].Counts.Started
-			r.steps[at] = a
+			a, n := r.steps[at], &p.Tally.Steps[k].Counts
+			r.steps[at] = activity{a.last, a.sent - n.Started, a.repeats - n.Held - n.Renewals}
 		}
 	}
 }

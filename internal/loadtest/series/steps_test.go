@@ -80,3 +80,20 @@ func TestARevisedWindowShowsNoLateWorker(t *testing.T) {
 	}
 	require.Zero(t, r.lateWorker("buy"))
 }
+
+// Iterations begin for 4 s. Their second step sends more requests than the first, and until long after the plan's end.
+func TestAStepThatRepeatsShowsNoLateWorker(t *testing.T) {
+	for _, again := range []stats.Counts{{Started: 3, Held: 2}, {Started: 2, Renewals: 1}} {
+		plan := load.Plan{Rate: load.PerSecond(1), Duration: 4 * time.Second}
+		r := New(Config{Window: time.Second, Plans: map[string]load.Plan{"buy": plan}})
+		for k := range int64(8) {
+			step := stats.Step{Name: "order", Counts: stats.Counts{Started: 1}}
+			if k >= 4 {
+				step = stats.Step{Name: "wait", Counts: again}
+			}
+			p := stats.Part{Workflow: "buy", Tally: stats.Tally{Steps: stats.Steps{step}}}
+			r.Callbacks().Windows([]stats.Window{{K: k, Revision: 1, Parts: []stats.Part{p}}})
+		}
+		require.Zero(t, r.lateWorker("buy"), again)
+	}
+}

@@ -141,12 +141,12 @@ func (r *Recorder) windowStart(k int64) time.Duration {
 // lateWorker returns for how long arrivals of a workflow were still sent after the end of its plan, because one of its
 // workers has started later than the others. That is 0 within startTolerance. A slow target delays no arrival.
 func (r *Recorder) lateWorker(workflow string) time.Duration {
-	// Find the first step of the iterations: it sends the most requests and, among equals, stops first. A step that
-	// users take only once sends fewer.
+	// Find the first step of the iterations: the most iterations reach it and, among equals, it stops first. A step
+	// that users take only once has fewer.
 	last, most := r.lastSend[workflow], uint64(1)
 	for at, a := range r.steps {
-		if at.workflow == workflow && (a.sent > most || a.sent == most && a.last < last) {
-			last, most = a.last, a.sent
+		if at.workflow == workflow && (a.runs() > most || a.runs() == most && a.last < last) {
+			last, most = a.last, a.runs()
 		}
 	}
 	plan, known := r.config.Plans[workflow]
