@@ -62,6 +62,7 @@ func (h *history) expected() invariant.Expected {
 		// A standstill is an outage that makes a worker send its load late.
 		Stalls:        h.exceeds(limit{countedOutages: standstill, value: h.file.MaxDelay.Seconds(), margin: 0.2}),
 		Pauses:        slices.ContainsFunc(h.outages, func(o interval) bool { return o.interrupts&standstill != 0 }),
+		Delays:        h.hasLongDelays,
 		Waits:         len(h.outages) > 0 || h.has[otherJob] || h.has[largeData],
 		MayMissResult: h.interrupts(clientLink, h.cancels, recoveryTime),
 		Stops:         h.stops, Blocked: h.blocked(), Ahead: h.clocksAhead(),

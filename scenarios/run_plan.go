@@ -20,6 +20,8 @@ type runPlan struct {
 	oneWay time.Duration // the latency between a manager and any other server
 	idle   time.Duration // how long the cluster runs before the job is submitted
 	clocks []wrongClock  // the clocks that are wrong from the start
+	// hasLongDelays leaves workers the World's longest delay of a task, which they rightly report as a stall.
+	hasLongDelays bool
 
 	file    *generate.JobFile
 	target  *harness.Service
@@ -161,7 +163,7 @@ func (p planner) drawCluster() {
 	if has[standbyGates] {
 		p.shape.Gates = check.Draw(p.run, "gates", 2, 3)
 	}
-	p.oneWay = ms
+	p.oneWay, p.hasLongDelays = ms, check.Draw(p.run, "tasks of workers have long delays", true, false, false, false)
 	if has[distance] {
 		p.oneWay = check.Draw(p.run, "the round trip", 60*ms, 300*ms) / 2
 	}

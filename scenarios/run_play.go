@@ -89,6 +89,11 @@ func playUser(s *Stage) {
 	for _, c := range u.plan.clocks {
 		s.World.Node(c.node).JumpWall(c.by)
 	}
+	for _, node := range s.World.Nodes() {
+		if topo.IsWorker(node.Name()) && !u.plan.hasLongDelays {
+			node.SetStalls(sim.StallWeights{9400, 300, 200, 100})
+		}
+	}
 }
 
 func (u *userRun) observe(o sim.Observation) {

@@ -20,6 +20,7 @@ type Expected struct {
 	LateChange    bool          // a worker may apply a change of the plan late, and so send more or less than planned
 	Stalls        bool          // a worker was paused for so long that the verdict may be lost
 	Pauses        bool          // a worker was paused, which may explain why a threshold is crossed
+	Delays        bool          // a task of a worker may be delayed for long enough to count as a stall
 	Waits         bool          // some load may start late, which may explain a low rate
 	LateStart     time.Duration // how late a plan may start after the gate opens it; its changes are equally late
 	MayMissResult bool          // an outage may keep the result of a cancelled job from the command

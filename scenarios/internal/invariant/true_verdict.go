@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/windtunnel/windtunnel/core/protocol"
@@ -291,9 +290,8 @@ func (x *exit) checkDecided(seen *targetLog) error {
 	// The fields of x say what the run's faults excuse. Pauses: a worker was paused. Stalls: that pause was long enough
 	// to cost the verdict. Holes: requests may be missing in the time series.
 	isStopped := slices.ContainsFunc(x.Stops, func(s Stop) bool { return s.Job == x.job && !s.IsPause })
-	isExplained := func(line results.Threshold) bool { // One delayed task can leave a minimum undecided.
-		return line.Cause == "stall" && (x.Pauses || strings.Contains(line.Name, "min")) ||
-			x.Waits && line.Cause == "late_start"
+	isExplained := func(line results.Threshold) bool {
+		return line.Cause == "stall" && (x.Pauses || x.Delays) || x.Waits && line.Cause == "late_start"
 	}
 	switch code := x.document.ExitCode; {
 	case code == exitcode.Unreliable && slices.ContainsFunc(x.document.Thresholds, isExplained):
