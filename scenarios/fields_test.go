@@ -94,6 +94,7 @@ func watchSuite(t *testing.T) (play func(*scenarios.Scenario) func(*check.Run), 
 			}
 		}
 		assert.Empty(t, coverage.Missing(), "extend a generator, or list the field in unreachable with its reason")
+		assert.Empty(t, coverage.Refuted(), "remove the field from unreachable")
 	}
 }
 

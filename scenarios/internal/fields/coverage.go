@@ -54,10 +54,11 @@ type Coverage struct {
 	schema   Schema
 	protocol Protocol
 
-	mu    sync.Mutex
-	seen  map[string]Use // by the name of a field, or of a message that is an order
-	wants map[string]Use
-	users map[user]bool
+	mu      sync.Mutex
+	seen    map[string]Use // by the name of a field, or of a message that is an order
+	wants   map[string]Use
+	excused map[string]Use
+	users   map[user]bool
 }
 
 // user is a scenario that has used a field in any way.
@@ -66,7 +67,7 @@ type user struct{ scenario, name string }
 // NewCoverage returns the coverage before any run.
 func NewCoverage(schema Schema, p Protocol) *Coverage {
 	c := &Coverage{schema: schema, protocol: p, seen: map[string]Use{}, wants: map[string]Use{}}
-	c.users = map[user]bool{}
+	c.excused, c.users = map[string]Use{}, map[user]bool{}
 	messages, orders := []string{p.Frame}, []string(nil)
 	for _, name := range slices.Sorted(maps.Keys(p.Methods)) {
 		m := p.Methods[name]
@@ -105,14 +106,24 @@ func changesOrder(f *Field) bool {
 func (c *Coverage) Excuse(name string, uses Use) bool {
 	wasWanted := c.wants[name]&uses == uses
 	c.wants[name] &^= uses
+	c.excused[name] |= uses
 	return wasWanted
 }
 
 // Missing returns a line for each field or order that lacks a use.
-func (c *Coverage) Missing() (lines []string) {
-	for _, name := range slices.Sorted(maps.Keys(c.wants)) {
-		if left := c.wants[name] &^ c.seen[name]; left != 0 {
-			lines = append(lines, fmt.Sprintf("%s is never %v", name, left))
+func (c *Coverage) Missing() []string {
+	return list("%s is never %v", c.wants, func(name string) Use { return c.wants[name] &^ c.seen[name] })
+}
+
+// Refuted returns a line for each field that has had an excused use.
+func (c *Coverage) Refuted() []string {
+	return list("%s was %v", c.excused, func(name string) Use { return c.excused[name] & c.seen[name] })
+}
+
+func list(format string, names map[string]Use, usesOf func(name string) Use) (lines []string) {
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		if uses := usesOf(name); uses != 0 {
+			lines = append(lines, fmt.Sprintf(format, name, uses))
 		}
 	}
 	return lines

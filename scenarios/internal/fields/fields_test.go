@@ -40,6 +40,9 @@ func TestAFieldIsMissingUntilItIsStoredAndRestored(t *testing.T) {
 	assert.False(t, c.Excuse("load.Stage.From", Lost))
 	assert.True(t, c.Excuse("load.Stage.From", Stored))
 	assert.Contains(t, c.Missing(), "load.Stage.From is never restored")
+	assert.Empty(t, c.Refuted())
+	record("stores", load.Plan{Stages: []load.Stage{{From: 5}}}, false)
+	assert.Equal(t, []string{"load.Stage.From was stored"}, c.Refuted())
 }
 
 func TestOnlyALaterOrderOfTheSameSenderShowsAFate(t *testing.T) {
