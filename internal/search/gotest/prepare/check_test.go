@@ -42,7 +42,10 @@ func TestTheSelfCheckNoticesABrokenScheduler(t *testing.T) {
 	text, err := os.ReadFile(files[queue])
 	require.NoError(t, err)
 	files[queue] = filepath.Join(folder, "queue.go")
-	lastFirst := strings.Replace(string(text), "runnable.pushBack(", "runnable.push(", 1)
+	const pick = "first := queue.at(slot)"
+	require.Contains(t, string(text), pick, "the scheduler has changed: break it in another way")
+	lastFirst := strings.Replace(string(text), pick,
+		"for s := range queue.used { if !allDelayed && queue.at(s) != nil { slot = s } }; "+pick, 1)
 	require.NoError(t, os.WriteFile(files[queue], []byte(lastFirst), 0o600))
 	o.File, err = gotool.WriteOverlay(files, folder)
 	require.NoError(t, err)
