@@ -29,7 +29,7 @@ import (
 func sleepScenario(name string, fail func(r *check.Run, by time.Duration)) explore.Scenario {
 	return check.Scenario(name, func(r *check.Run) {
 		by := check.Draw(r, "late by", 0, 0, 5*time.Millisecond, 30*time.Millisecond)
-		w := r.World(sim.Config{Stalls: sim.Quiet()})
+		w := r.World(sim.Config{Stalls: sim.Quiet(), IgnoreDataRaces: true}) // as the scenarios without --race
 		w.Workload(w.AddNode("n1", func(core.Env) {}), "read", func(env core.Env) {
 			_ = env.Sleep(env.Context(), by)
 			if by > 0 {
