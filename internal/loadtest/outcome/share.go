@@ -166,7 +166,6 @@ func (e *Ending) carriedOver(c *threshold.Condition, known *evidence) (n uint64)
 
 // estimateCarried returns the measured requests of a step beyond those that the measured iterations explain. It stands
 // in for stats.Step.Carried in results of an earlier release, whose workers count neither that nor polls and renewals.
-// With a current worker, it is never more than Carried.
 func estimateCarried(s *stats.Step, measured *stats.Tally, whole *protocol.WorkflowResult, plan []series.Step) uint64 {
 	at := slices.IndexFunc(plan, func(p series.Step) bool { return p.Name == s.Name })
 	i := slices.IndexFunc(whole.Steps, func(w stats.Step) bool { return w.Name == s.Name })
