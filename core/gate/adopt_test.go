@@ -42,6 +42,26 @@ func TestEveryPartOfAnAdoptionHasCurrentTimes(t *testing.T) {
 	})
 }
 
+// The manager stops expecting a job when its heartbeats no longer name any.
+func TestHeartbeatsNameAJobUntilItIsAdopted(t *testing.T) {
+	simtest.CheckWith(t, oneSeed, func(r *check.Run) {
+		runScript(r, nil, func(s *stage) {
+			named := func() []string {
+				beat := &protocol.ManagerHeartbeat{Datacenter: "dc", Boot: 8}
+				reply, err := call[protocol.GateHello](s, protocol.MethodManagerHeartbeat, beat)
+				require.NoError(r, err)
+				return reply.Adopt
+			}
+			job := s.job().Job
+			s.adoptionsLost = 1
+			s.register(8)
+			require.Equal(r, []string{job}, named())
+			s.sleep(10 * time.Second)
+			require.Empty(r, named())
+		})
+	})
+}
+
 // The new manager may know nothing of the cancellation, and must not start the load.
 func TestACancelledJobIsHandedOverAsEnded(t *testing.T) {
 	type state struct{ hasLedger, isCancelled bool }
@@ -95,7 +115,8 @@ func TestAJobThatEndsWhileAManagerRegistersIsHandedOver(t *testing.T) {
 			var named []string
 			s.observe = func(event any) {
 				if f, is := event.(fact.State); is && f.To == protocol.JobCancelled {
-					named = s.underTest.term.Load().requireAdoption("dc", false)
+					s.underTest.term.Load().requireAdoption("dc", false)
+					named = s.underTest.term.Load().unadoptedJobs("dc")
 				}
 			}
 			s.cancel(job)

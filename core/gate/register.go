@@ -115,7 +115,8 @@ func (t *term) admitManager(
 	}
 	x.Earlier = max(x.displacedUntil.Sub(now), 0)
 	answer.Incarnation, answer.Term, answer.Earlier = x.incarnation, x.Term, x.Earlier
-	answer.Adopt = t.requireAdoption(in.Datacenter, again)
+	t.requireAdoption(in.Datacenter, again)
+	answer.Adopt = t.unadoptedJobs(in.Datacenter)
 	t.queue.Update()
 	if !x.stored {
 		unstored = []ledger.Change{x.Change(in.Datacenter)}
@@ -123,10 +124,10 @@ func (t *term) admitManager(
 	return answer, unstored, nil
 }
 
-// requireAdoption records that a datacenter has a new manager, which knows no jobs. It returns the jobs that the
-// manager must adopt first: the jobs that have not ended, or that still lack the datacenter's result. again means
-// that the same manager has registered again. Called under the lock.
-func (t *term) requireAdoption(datacenter string, again bool) (jobs []string) {
+// requireAdoption records that a datacenter has a new manager, which knows no jobs. It must first adopt the
+// jobs that have not ended, or that still lack the datacenter's result. again means that the same manager has
+// registered again. Called under the lock.
+func (t *term) requireAdoption(datacenter string, again bool) {
 	for _, d := range t.order { // the drivers of all jobs, in the order of their acceptance
 		if !slices.Contains(d.Datacenters, datacenter) {
 			continue
@@ -143,10 +144,16 @@ func (t *term) requireAdoption(datacenter string, again bool) (jobs []string) {
 		if isNew && !slices.Contains(d.unadopted, datacenter) {
 			d.unadopted = append(d.unadopted, datacenter)
 		}
+		d.signal.Notify()
+	}
+}
+
+// unadoptedJobs returns the jobs that a datacenter's manager still has to adopt. Called under the lock.
+func (t *term) unadoptedJobs(datacenter string) (jobs []string) {
+	for _, d := range t.order {
 		if slices.Contains(d.unadopted, datacenter) {
 			jobs = append(jobs, d.ID)
 		}
-		d.signal.Notify()
 	}
 	return jobs
 }
@@ -156,6 +163,7 @@ func (t *term) heartbeat(_ core.Address, in *protocol.ManagerHeartbeat, r rpc.Re
 	t.locked(func() {
 		if x := t.recordMessage(in.Datacenter, in.Boot, in.Level); x != nil {
 			answer = &protocol.GateHello{GateBoot: t.boot, Level: t.inboundLevel(), Incarnation: x.incarnation}
+			answer.Adopt = t.unadoptedJobs(in.Datacenter)
 			if x.recordCores(in) {
 				t.queue.RoomChanged()
 			}

@@ -16,12 +16,11 @@ import (
 
 // gateLink is what gateLoop knows about the gate.
 type gateLink struct {
-	standing     // whether the manager is registered, and whether the gate is lost
-	registeredAt core.Instant
-	incarnation  uint64         // the number that the gate gave this manager's last registration
-	answeredAt   core.Instant   // when the last acknowledged call was sent; initially the boot
-	watch        jobclock.Watch // detects that this machine was suspended
-	failedCalls  int            // calls since the last response
+	standing                   // whether the manager is registered, and whether the gate is lost
+	incarnation uint64         // the number that the gate gave this manager's last registration
+	answeredAt  core.Instant   // when the last acknowledged call was sent; initially the boot
+	watch       jobclock.Watch // detects that this machine was suspended
+	failedCalls int            // calls since the last response
 }
 
 // gateLoop registers at the gate and sends it heartbeats, at an interval and whenever the backpressure level changes.
@@ -82,11 +81,6 @@ func (m *Manager) gateFailed(gate *gateLink, sent core.Instant, err error) {
 	m.leaveStandby(err) // disconnects if err comes from a standby gate that shares its address with other gates
 }
 
-// maxAdoptionWait is how long a new manager waits for the gate to hand over the running jobs that the gate has named.
-// Then it registers again to learn which jobs are left: a job may have ended before the gate could hand it over. While
-// it waits, the manager takes no new work.
-const maxAdoptionWait = 30 * time.Second
-
 func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol.GateHello) {
 	m.gateContact.Answered(m.env)
 	before := gate.answeredAt
@@ -100,15 +94,17 @@ func (m *Manager) gateAnswered(gate *gateLink, sent core.Instant, hello protocol
 	}
 	if gate.registered() {
 		gate.standing = gate.after(heartbeatAnswered)
-		// A new incarnation shows that the response to a registration was lost, with its list of jobs to expect.
-		isStale := hello.Incarnation != gate.incarnation || sent.Sub(gate.registeredAt) >= maxAdoptionWait
+		// A manager takes no new work while it expects jobs, so it asks again if that list may be stale. A new
+		// incarnation shows that the response to a registration was lost. A gate with no job left to hand over has
+		// forgotten the expected ones.
+		isStale := hello.Incarnation != gate.incarnation || len(hello.Adopt) == 0
 		if isStale && m.awaitsJobs.Load() || m.env.Rare("manager/registers-again") {
 			gate.standing = gate.after(registrationDue)
 		}
 		m.commands.Do(func() { m.handleHello(hello) }) // If the command queue is full, the next heartbeat tries again.
 		return
 	}
-	gate.standing, gate.registeredAt, gate.incarnation = gate.after(registrationAnswered), sent, hello.Incarnation
+	gate.standing, gate.incarnation = gate.after(registrationAnswered), hello.Incarnation
 	m.commands.MustDo(func() {
 		m.beginTerm(&hello)
 		m.standing = m.standing.after(registrationAnswered)

@@ -149,7 +149,7 @@ func (s *stage) handle() {
 			hello := hello
 			hello.Level, hello.GateBoot, hello.Pulse = s.level, cmp.Or(s.gateBoot, hello.GateBoot), s.pulse
 			if s.gateHello != nil {
-				hello.Incarnation = s.gateHello.Incarnation
+				hello.Incarnation, hello.Adopt = s.gateHello.Incarnation, s.gateHello.Adopt
 			}
 			switch {
 			case s.gateSilent:

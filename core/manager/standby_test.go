@@ -79,12 +79,13 @@ func TestJobsAreTakenOverOnlyAfterTheRegistrationIsAnswered(t *testing.T) {
 }
 
 // A job can end, and be forgotten, before the gate has handed it over.
-func TestAManagerDoesNotWaitForeverForAJobThatHasEnded(t *testing.T) {
+func TestAManagerExpectsAJobOnlyWhileTheGateHasIt(t *testing.T) {
 	runScript(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
+		s.sleep(time.Minute)
 		_, err := s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy)
 		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 1}
-		s.sleep(maxAdoptionWait + 5*time.Second)
+		s.sleep(3 * time.Second)
 		_, err = s.dispatch("k", 1, 5)
 		require.NoError(r, err)
 	})
@@ -96,8 +97,9 @@ func TestAManagerAsksANewGateWhichJobsAreLeftToExpect(t *testing.T) {
 	runScript(t, stage{adopt: []string{"j"}}, func(r *check.Run, s *stage) {
 		_, err := s.dispatch("k", 1, 5)
 		require.ErrorIs(r, err, rpc.Busy)
-		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 2}
+		s.gateHello = &protocol.GateHello{GateBoot: 3, Incarnation: 2, Adopt: []string{"i"}}
 		s.sleep(5 * time.Second)
+		s.adoptNow(&protocol.Adopt{Job: "i", Token: 1, GateBoot: 3})
 		_, err = s.dispatch("k", 1, 5)
 		require.NoError(r, err)
 	})

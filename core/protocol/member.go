@@ -62,8 +62,9 @@ type GateHello struct {
 	GateBoot    uint64
 	Incarnation uint64             // the manager's incarnation, assigned by the gate; part of result numbers
 	Level       backpressure.Level // the gate's own backpressure level
-	// Adopt, in the response to a registration, names the jobs that an earlier manager of the datacenter may have
-	// known. The gate then sends an Adopt message for each job; until all have arrived, the manager allocates nothing.
+	// Adopt names the jobs that an earlier manager of the datacenter may have known, and that the gate still has to
+	// hand over with an Adopt message. Until all that it names at the registration have arrived, the manager allocates
+	// nothing.
 	Adopt []string
 	// Standby, in the response to a registration, means that another manager leads the datacenter. The receiver has no
 	// workers and no jobs, and registers again at every heartbeat until it leads.
