@@ -126,14 +126,29 @@ func (d *datacenterState) delayedSince(now Time, config Config) Time {
 	return max(since, now.Add(-maxSilence))
 }
 
+// awaitDelayed records that some entries of the datacenter are delayed, although it is not silent. The time until they
+// arrive does not count toward their maximum age.
+func (d *datacenterState) awaitDelayed(now Time, config Config) {
+	d.silentSince = d.delayedSince(now, config)
+	d.catchUp = max(d.catchUp, now.Add(config.MaximumAge))
+}
+
 // awaitResend records that entries of a datacenter were lost, which can happen in an outage too short to count as a
-// silence. The time until the worker resends the entries then does not count toward their maximum age.
+// silence.
 func (c *Collector) awaitResend(datacenter string) {
 	for i := range c.datacenters {
 		if d := &c.datacenters[i]; d.name == datacenter {
-			d.silentSince = d.delayedSince(c.now, c.config)
-			d.catchUp = max(d.catchUp, c.now.Add(c.config.MaximumAge))
+			d.awaitDelayed(c.now, c.config)
 		}
+	}
+}
+
+// HeldBack records that backpressure keeps workers from sending their entries, which therefore do not age. No
+// datacenter need be silent then: if the level changes often, some workers get through and others do not.
+func (c *Collector) HeldBack(now Time) {
+	c.advance(now)
+	for i := range c.datacenters {
+		c.datacenters[i].awaitDelayed(c.now, c.config)
 	}
 }
 

@@ -76,3 +76,18 @@ func TestALostEntryDoesNotAgeWhileItIsSentAgain(t *testing.T) {
 		require.Equal(t, want, c.Apply(lost, testSource, now).Result, "after %d s", seconds)
 	}
 }
+
+func TestAnEntryDoesNotAgeWhileBackpressureHoldsItBack(t *testing.T) {
+	for seconds, want := range map[int]Result{24: AppliedLate, 26: AppliedUnwindowed} {
+		c := newTestCollector(t, testStart)
+		s, now := openReporter(t, c, 0), at(0)
+		for second := 1; second <= seconds; second++ {
+			now = now.Add(time.Second)
+			c.Heard("east", now) // Other workers get through.
+			if second <= 20 && second%2 == 0 {
+				c.HeldBack(now)
+			}
+		}
+		require.Equal(t, want, c.Apply(s.report(0, 1), testSource, now).Result, "after %d s", seconds)
+	}
+}

@@ -19,8 +19,8 @@ type Config struct {
 	// ClosingTolerance is how much longer a window stays open for entries in transit: 0 to 1 minute.
 	ClosingTolerance time.Duration
 	// MaximumAge is how long after its end a window can still get a revision, and how far ahead of the gate's clock it
-	// may start: DriftTolerance + ClosingTolerance to 10 minutes. Up to a minute in which a datacenter was silent, or
-	// had to send lost entries again, does not count toward that age.
+	// may start: DriftTolerance + ClosingTolerance to 10 minutes. Up to a minute in which a datacenter was silent, was
+	// held back by backpressure or had to send lost entries again does not count toward that age.
 	MaximumAge time.Duration
 	// LiveWithin is how recently a datacenter must have sent a message for windows to wait until it reports them as
 	// complete: 1 ms to 1 minute.

@@ -18,6 +18,9 @@ func (a *Accounting) NoteContact(datacenter string, now stats.Time) {
 	a.collector.Heard(datacenter, a.clock.at(now))
 }
 
+// NoteRejection records that the job's backpressure level keeps workers from sending entries.
+func (a *Accounting) NoteRejection(now stats.Time) { a.collector.HeldBack(a.clock.at(now)) }
+
 // Apply counts the entries that a datacenter has relayed, and returns the marks that acknowledge them. token is the
 // gate's fencing token for the job.
 func (a *Accounting) Apply(reports []Report, token uint64, now stats.Time) (marks []protocol.Mark) {

@@ -111,6 +111,9 @@ func (j *Job) Step(now Now, event Event) Effects {
 	// j.withheld says that backpressure has held pushes back at some time since the last Tick began.
 	j.withheld = j.withheld || now.Level == backpressure.Reject
 	j.now, j.effects = now, Effects{}
+	if j.withheld && j.stage < Ended {
+		j.accounting.NoteRejection(now.Time)
+	}
 	j.applyAndRecord(event)
 	return j.effects
 }
