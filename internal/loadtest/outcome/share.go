@@ -156,7 +156,11 @@ func (e *Ending) carriedOver(c *threshold.Condition, known *evidence) (n uint64)
 			continue
 		}
 		for i := range t.Tally.Steps {
-			if s := &t.Tally.Steps[i]; c.StepsIn(t.Workflow).Has(s.Name) {
+			switch s := &t.Tally.Steps[i]; {
+			case !c.StepsIn(t.Workflow).Has(s.Name):
+			case len(known.result.Lost) > 0: // The estimate would include the steps of a lost worker's last iterations.
+				n += s.Carried
+			default:
 				n += max(s.Carried, estimateCarried(s, t.Tally, whole[0], known.course.Steps(t.Workflow)))
 			}
 		}

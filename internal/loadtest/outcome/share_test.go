@@ -92,6 +92,21 @@ func TestTheRateOfAnOpenPlanLeavesOutIterationsOfTheWarmUp(t *testing.T) {
 	}
 }
 
+// The lost worker has reported the steps of 40 iterations, but not their ends.
+func TestTheStepsOfALostWorkerCountForTheRate(t *testing.T) {
+	tally := func(iterations, steps uint64) stats.Tally {
+		sent := stats.Counts{OK: steps}
+		return stats.Tally{
+			Counts: stats.Counts{OK: iterations}, Requests: &stats.Requests{Counts: sent},
+			Steps: stats.Steps{{Name: "a", Counts: sent}},
+		}
+	}
+	e := openJob(tally(160, 200), tally(60, 100), series.Step{Name: "a"})
+	e.Result.Lost = []protocol.LostStream{{}}
+	e.Judge(conditions(t, e.WarmUp, "rate > 1/s"))
+	require.Equal(t, "10/s", results.RateText(e.Document().Measured.Rate))
+}
+
 func TestAShareOfAPartWithoutRequestsDoesNotHold(t *testing.T) {
 	all := stats.Tally{Counts: stats.Counts{OK: 200}}
 	e := openJob(all, stats.Tally{Counts: stats.Counts{OK: 100}}, series.Step{Name: "b"})
