@@ -1,6 +1,8 @@
 package program
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -54,6 +56,19 @@ func TestSimplerRemovesCallsMovesThemToBeforeOrSimplifiesArguments(t *testing.T)
 	p, err = Parse("before:Put,Len,Get;Put;Close")
 	require.NoError(t, err)
 	require.Contains(t, textsOf(p.Simpler()), "before:Len;Put;Close", "two calls that may cancel out are removed")
+}
+
+func TestAProgramIsReducedToTheOneCallThatFails(t *testing.T) {
+	for _, text := range []string{"before:Pay,Len;Len", "Len,Pay;Len", "Len;after:Pay", "Len;Len;after:Len,Pay"} {
+		p, err := Parse(text)
+		require.NoError(t, err)
+		require.Equal(t, "Pay", p.Reduce(func(programs []string) string {
+			if i := slices.IndexFunc(programs, func(p string) bool { return strings.Contains(p, "Pay") }); i >= 0 {
+				return programs[i]
+			}
+			return ""
+		}).String(), text)
+	}
 }
 
 func TestOrdersKeepTheOrderOfEachGoroutinesCalls(t *testing.T) {

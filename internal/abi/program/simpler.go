@@ -52,7 +52,9 @@ func (p Program) Simpler() []Program {
 		}
 		return shorter
 	}, add)
-	if !p.Crowd() {
+	if len(p.Beside) == 1 && len(p.Beside[0]) == 1 {
+		p.replaceOnlyCall(add)
+	} else if !p.Crowd() {
 		p.moveToBefore(add)
 	}
 	p.changeLists(simplerCalls, add)
@@ -100,18 +102,19 @@ func (p Program) changeLists(change func([]Call) [][]Call, add func(Program)) {
 	}
 }
 
-// moveToBefore adds the programs in which the first call of a goroutine is moved to Before. If there is only one
-// concurrent call, it adds the program in which the last call of Before replaces it.
-func (p Program) moveToBefore(add func(Program)) {
-	if last := len(p.Before) - 1; last >= 0 && len(p.Beside) == 1 && len(p.Beside[0]) == 1 {
-		q := p
-		q.Before, q.Beside = p.Before[:last], [][]Call{p.Before[last:]}
-		add(q)
+// replaceOnlyCall adds the programs in which the call before or after the only concurrent call replaces it.
+func (p Program) replaceOnlyCall(add func(Program)) {
+	if last := len(p.Before) - 1; last >= 0 {
+		add(Program{p.Before[:last], [][]Call{p.Before[last:]}, p.After})
 	}
+	if len(p.After) > 0 {
+		add(Program{p.Before, [][]Call{p.After[:1]}, p.After[1:]})
+	}
+}
+
+// moveToBefore adds the programs in which the first call of a goroutine is moved to Before.
+func (p Program) moveToBefore(add func(Program)) {
 	for i, calls := range p.Beside {
-		if len(p.Beside) == 1 && len(calls) == 1 {
-			continue
-		}
 		q := p
 		q.Before = append(slices.Clone(p.Before), calls[0])
 		q.Beside = slices.Clone(p.Beside)
