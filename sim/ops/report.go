@@ -26,7 +26,7 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 	// A call that also hangs in a sequential run is a finding only if its operation is marked with Returns, which
 	// requires that it always returns.
 	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) {
-		return text + "this also happens when the calls follow each other\n"
+		return text + program.AlsoSequential
 	}
 	text += "no sequential order gives this"
 	if possible := c.possible(p, s.runs[0].results, o.results); possible != "" {

@@ -32,6 +32,9 @@ type Finding struct {
 	Took   time.Duration // time from the program's first concurrent run to the failing run
 }
 
+// AlsoSequential ends the Text of a Hang that needs no concurrency.
+const AlsoSequential = "this also happens when the calls follow each other\n"
+
 // Details returns the text of the finding with advice, and with the command that repeats it.
 func (f Finding) Details() string { return f.Text + advice(f.Text) + f.LastLine() }
 
