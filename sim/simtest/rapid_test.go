@@ -18,7 +18,7 @@ import (
 	"github.com/windtunnel/windtunnel/sim/simtest"
 )
 
-// TestFixtureDeposits loses a deposit of at least 50 if it is delayed until the next large deposit has begun.
+// TestFixtureDeposits loses a deposit if a delay makes it overlap with a deposit of at least 50.
 func TestFixtureDeposits(t *testing.T) {
 	if !fixture("deposits") {
 		return
@@ -56,7 +56,7 @@ func TestInputAndScheduleAreShrunkIntoOneFile(t *testing.T) {
 	path := theOnlyFile(t, filepath.Join(folder, "testdata", "failures"))
 	file, err := explore.ReadFile(path)
 	require.NoError(t, err)
-	assert.Regexp(t, `^\[\]int\{50, (1|50)\}$`, file.Config["input amounts"], output)
+	assert.Regexp(t, `^\[\]int\{(1, 50|50, 1|50, 50)\}$`, file.Config["input amounts"], output)
 	assert.Contains(t, output, file.Config["input amounts"])
 	assert.Contains(t, output, "bank/client0  is delayed by")
 
