@@ -2,11 +2,11 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -191,22 +191,33 @@ func TestASearchAcceptsTheSyntaxOfTheNewestGo(t *testing.T) {
 	replaysWithNewestGo(t, "tests", "the seat is taken twice")
 }
 
-// A wrapper script makes the newest toolchain report the version go1.99, which windtunnel does not know.
+// The command is built with a list of releases that ends before the installed Go. A toolchain that only reported a
+// later version would get patches that do not fit its source.
 func TestANewerGoIsTriedAfterASelfCheck(t *testing.T) {
 	need.Full(t)
 	need.Unix(t)
 	t.Setenv("GOTOOLCHAIN", gotool.Newest())
-	installed, err := exec.LookPath("go")
+	releases, err := filepath.Abs("../../internal/base/gotool/releases.go")
+	require.NoError(t, err)
+	source, err := os.ReadFile(releases)
 	require.NoError(t, err)
 	folder := t.TempDir()
-	script := fmt.Sprintf(
-		"#!/bin/sh\n[ $1 = env ] || exec %[1]q \"$@\"\n%[1]q \"$@\" | sed '/GOVERSION/s/%s/go1.99/'\n",
-		installed, gotool.Newest())
-	require.NoError(t, os.WriteFile(filepath.Join(folder, "go"), []byte(script), 0o700))
-	t.Setenv("PATH", folder+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	older, program := filepath.Join(folder, "releases.go"), filepath.Join(folder, "windtunnel")
+	source = regexp.MustCompile(`\[\]string\{"go1.*?\}`).ReplaceAll(source, []byte(`[]string{"go1.25.0"}`))
+	require.NoError(t, os.WriteFile(older, source, 0o600))
+	overlay, err := gotool.WriteOverlay(map[string]string{releases: older}, folder)
+	require.NoError(t, err)
+	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", overlay, "-o", program, ".")
+	out, err := build.CombinedOutput()
+	require.NoError(t, err, string(out))
+
 	enterHall(t, sourceTree{"seat/a.go": racySeat})
-	require.Contains(t, findsTheSeatTakenTwice(t, "./...", "--shrink=0"),
-		"go1.99 is newer than any Go that windtunnel was tested with; the self-check has passed")
+	search := exec.CommandContext(t.Context(), program,
+		"test", "--seed=1", "--seeds=40", "--for=20m", "--shrink=0", "./...")
+	out, _ = search.CombinedOutput()
+	require.Equal(t, exitcode.Failed, search.ProcessState.ExitCode(), string(out))
+	require.Contains(t, string(out), "the seat is taken twice")
+	require.Contains(t, string(out), "is newer than any Go that windtunnel was tested with; the self-check has passed")
 }
 
 func TestAClusterSearchWorksWithTheNewestGo(t *testing.T) {
