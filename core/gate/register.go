@@ -124,7 +124,7 @@ func (t *term) admitManager(
 	return answer, unstored, nil
 }
 
-// requireAdoption records that a datacenter has a new manager, which knows no jobs. It must first adopt the
+// requireAdoption records that a datacenter has a new manager, which knows no jobs. That manager must first adopt the
 // jobs that have not ended, or that still lack the datacenter's result. again means that the same manager has
 // registered again. Called under the lock.
 func (t *term) requireAdoption(datacenter string, again bool) {

@@ -63,8 +63,8 @@ type GateHello struct {
 	Incarnation uint64             // the manager's incarnation, assigned by the gate; part of result numbers
 	Level       backpressure.Level // the gate's own backpressure level
 	// Adopt names the jobs that an earlier manager of the datacenter may have known, and that the gate still has to
-	// hand over with an Adopt message. Until all that it names at the registration have arrived, the manager allocates
-	// nothing.
+	// hand over with an Adopt message. The manager allocates nothing until it has the jobs that the response to its
+	// registration names. If the response to a heartbeat names no job, a manager that still waits registers again.
 	Adopt []string
 	// Standby, in the response to a registration, means that another manager leads the datacenter. The receiver has no
 	// workers and no jobs, and registers again at every heartbeat until it leads.

@@ -102,7 +102,8 @@ func (p Program) changeLists(change func([]Call) [][]Call, add func(Program)) {
 	}
 }
 
-// replaceOnlyCall adds the programs in which the call before or after the only concurrent call replaces it.
+// replaceOnlyCall adds the programs in which the last call of Before, or the first call of After, replaces the only
+// concurrent call.
 func (p Program) replaceOnlyCall(add func(Program)) {
 	if last := len(p.Before) - 1; last >= 0 {
 		add(Program{p.Before[:last], [][]Call{p.Before[last:]}, p.After})
