@@ -7,7 +7,7 @@ import (
 
 // Releases returns a toolchain name for each release of Go with which windtunnel is tested, the oldest first. Other
 // patch versions of the same releases are accepted.
-func Releases() []string { return []string{"go1.27.3"} }
+func Releases() []string { return []string{"go1.27.5"} }
 
 // Newest returns the last of the Releases.
 func Newest() string {
