@@ -22,6 +22,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/load/rows"
 	"github.com/windtunnel/windtunnel/core/load/steps"
 	"github.com/windtunnel/windtunnel/core/stats"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -121,9 +122,7 @@ func TestAFunctionRunsOncePerArrivalWithAUserOfItsOwn(t *testing.T) {
 }
 
 func TestErrorsPanicsAndTimeoutsOfAFunctionAreCountedByCause(t *testing.T) {
-	refusing := httptest.NewServer(http.NotFoundHandler())
-	refusing.Close()
-	got := run(t, refusing.URL, time.Second, func(ctx context.Context, user *User) error {
+	got := run(t, "http://"+need.RefusingAddress, time.Second, func(ctx context.Context, user *User) error {
 		if user.Iteration == 49 {
 			runtime.Goexit()
 		}

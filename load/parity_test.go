@@ -25,6 +25,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/protocol"
 	"github.com/windtunnel/windtunnel/core/stats"
 	"github.com/windtunnel/windtunnel/core/wire"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/internal/loadtest/jobfile"
 )
 
@@ -137,9 +138,8 @@ func journey(paths []string, onlyFirstFails bool) (text string, f Function) {
 }
 
 func TestAFunctionGivesTheSameStatisticsAsAnEquivalentJobFile(t *testing.T) {
-	plain, closed := httptest.NewServer(http.HandlerFunc(misbehave)), httptest.NewServer(nil)
+	plain := httptest.NewServer(http.HandlerFunc(misbehave))
 	defer plain.Close()
-	closed.Close()
 	secure := httptest.NewUnstartedServer(http.HandlerFunc(misbehave))
 	secure.EnableHTTP2, secure.Config.ErrorLog = true, log.New(io.Discard, "", 0)
 	secure.StartTLS()
@@ -170,7 +170,7 @@ func TestAFunctionGivesTheSameStatisticsAsAnEquivalentJobFile(t *testing.T) {
 		{plain.URL, "/ /", row + "checks: {matches: 'Welcome ${name}$'}", ""},
 		{plain.URL, "/ /", row + "checks: {without_body: '${name}'}", `contains "${name}"`},
 		{plain.URL, "/ /", "checks: {headers: {Etag: }}", "no Etag"},
-		{closed.URL, "/ /", "", "connection refused"},
+		{"http://" + need.RefusingAddress, "/ /", "", "connection refused"},
 		{secure.URL, "/ /", "", "certificate"},
 		{secure.URL, "/ /", "http: {insecure: true}", ""},
 		{secure.URL, "/ /drop", "http: {insecure: true}", "stream reset"},

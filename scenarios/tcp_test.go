@@ -2,12 +2,8 @@ package scenarios_test
 
 import (
 	"context"
-	"fmt"
-	"math/rand/v2"
-	"net"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -103,28 +99,11 @@ func (m *machine) Workload(node, name string, f func(core.Env)) {
 func (m *machine) Address(name string) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for m.ports[name] == "" {
-		address := fmt.Sprintf("127.0.0.1:%d", firstPort+(randomPort+portsChosen.Add(1))%portCount)
-		if listener, err := net.Listen("tcp", address); err == nil {
-			m.ports[name] = address
-			require.NoError(m.run, listener.Close())
-		}
+	if m.ports[name] == "" {
+		m.ports[name] = need.FreeAddress()
 	}
 	return m.ports[name]
 }
-
-// Nodes listen on their ports only later, and again after a restart. So these ports are below the range of ephemeral
-// ports, and no two nodes of this process share a port.
-const (
-	firstPort = 10_000
-	portCount = 20_000
-)
-
-// Each process begins at a different port.
-var (
-	randomPort  = rand.Uint32N(portCount)
-	portsChosen atomic.Uint32
-)
 
 // wait returns when the workload has ended, or when the test ends first.
 func (m *machine) wait(t *testing.T) {

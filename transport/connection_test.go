@@ -15,6 +15,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/core"
 	"github.com/windtunnel/windtunnel/internal/base/errno"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
@@ -255,10 +256,9 @@ func survivesPings(t *testing.T, interval time.Duration) bool {
 
 func TestRefusedAddressIsRedialledOnlyAfterABackoff(t *testing.T) {
 	n := newNode(t, transport.Config{Name: "n", BackoffMin: time.Hour, BackoffMax: time.Hour})
-	e, gone := listen(t, n), listen(t, n)
-	require.NoError(t, gone.Close())
+	e := listen(t, n)
 	for range 5 {
-		err := e.Send(context.Background(), gone.Addr(), text("x"))
+		err := e.Send(context.Background(), need.RefusingAddress, text("x"))
 		require.ErrorIs(t, err, core.ErrUnreachable)
 		require.ErrorContains(t, err, "refused")
 	}

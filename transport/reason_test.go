@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/core"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 	"github.com/windtunnel/windtunnel/transport"
 )
 
@@ -43,7 +44,7 @@ func rawServer(t *testing.T, serve func(net.Conn)) core.Address {
 
 func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 	n := newNode(t, transport.Config{Name: "n"})
-	e, gone := listen(t, n), listen(t, n)
+	e := listen(t, n)
 	hasty := listen(t, newNode(t, transport.Config{Name: "hasty", HandshakeTimeout: 50 * time.Millisecond}))
 	web, secure := httptest.NewServer(http.NotFoundHandler()), httptest.NewTLSServer(http.NotFoundHandler())
 	defer web.Close()
@@ -54,7 +55,7 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 		to   core.Address
 		want string
 	}{
-		"nobody listens":           {e, gone.Addr(), "connection refused"},
+		"nobody listens":           {e, need.RefusingAddress, "connection refused"},
 		"an unconnected node name": {e, "worker-1", "not connected"},
 		"HTTP": {e, core.Address(web.Listener.Addr().String()), "the peer speaks HTTP, " +
 			"not the protocol of package transport"},
@@ -70,7 +71,6 @@ func TestSendSaysInOneSentenceWhyNoNodeWasReached(t *testing.T) {
 			readAll(s)
 		}), `the peer refuses the connection: "full"`},
 	}
-	require.NoError(t, gone.Close()) // If it were closed earlier, one of the other servers could get its port.
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			err := c.from.Send(context.Background(), c.to, text("hello"))

@@ -131,10 +131,7 @@ func startAPIServer(t *testing.T) apiServer {
 	etcd, err := etcdcluster.Start(t.Context(), 1)
 	require.NoError(t, err)
 	t.Cleanup(etcd.Close)
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	s := apiServer{address: free.Addr().String(), token: rand.Text(), folder: t.TempDir()}
-	require.NoError(t, free.Close())
+	s := apiServer{address: need.FreeAddress(), token: rand.Text(), folder: t.TempDir()}
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	require.NoError(t, err)
 	for name, text := range map[string][]byte{

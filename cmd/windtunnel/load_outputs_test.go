@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestNoReportOverwritesAnInput(t *testing.T) {
@@ -24,7 +25,7 @@ func TestNoReportOverwritesAnInput(t *testing.T) {
 	for name, text := range files {
 		require.NoError(t, os.WriteFile(at(name), []byte(text), 0o600))
 	}
-	const nobody = "127.0.0.1:1"
+	const nobody = need.RefusingAddress
 	for _, args := range [][]string{
 		{"run", at("job.yaml"), "--csv", at("users.csv")},
 		{"run", at("job.yaml"), "--samples", at("users.csv")},

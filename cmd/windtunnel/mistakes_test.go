@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/windtunnel/windtunnel/cmd/windtunnel/internal/console"
 	"github.com/windtunnel/windtunnel/internal/base/exitcode"
+	"github.com/windtunnel/windtunnel/internal/dev/need"
 )
 
 func TestMistakesInACommandLineAreExplained(t *testing.T) {
@@ -52,10 +52,7 @@ func TestMistakesInACommandLineAreExplained(t *testing.T) {
 // If the order were reversed, the user would correct a file or wait for the network, only to learn of a mistake in the
 // command line afterwards.
 func TestACommandLineIsCheckedBeforeFilesAndTheNetwork(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	nobody := listener.Addr().String() // an address at which nothing listens
-	require.NoError(t, listener.Close())
+	const nobody = need.RefusingAddress
 	missing := filepath.Join(t.TempDir(), "missing")
 	for _, c := range []struct {
 		args []string

@@ -149,7 +149,7 @@ func TestAPlainRunThatHasNotPassedLeavesNoVerdict(t *testing.T) {
 
 // listen starts a stand-in for a real server, whose address the tests find in the variable SERVER.
 func listen(t *testing.T) net.Listener {
-	server, err := net.Listen("tcp", "127.0.0.1:0")
+	server, err := net.Listen("tcp", need.FreeAddress()) // A test closes it, and needs the port to stay free.
 	require.NoError(t, err)
 	t.Cleanup(func() { server.Close() })
 	t.Setenv("SERVER", server.Addr().String())

@@ -216,11 +216,8 @@ func TestARequestWithoutAResponseCountsAsUnknown(t *testing.T) {
 }
 
 func TestARefusedConnectionCountsAsFailed(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, l.Close())
 	b := &callRecorder{}
-	a := assignment("http://"+l.Addr().String(), 1000, 50*time.Millisecond)
+	a := assignment("http://"+need.RefusingAddress, 1000, 50*time.Millisecond)
 	require.NoError(t, run(t, t.Context(), a, b))
 	require.Equal(t, [5]int{0, 50, 0}, b.outcomes())
 	require.Zero(t, b.samples[0].Status)

@@ -3,7 +3,6 @@ package http
 import (
 	"compress/gzip"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"runtime"
@@ -99,15 +98,13 @@ func TestAResponseThatFailsACheckIsKeptAsAnExample(t *testing.T) {
 }
 
 func TestAFailureBeforeAnyResponseSaysWhatIsKnown(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	l.Close()
-	sum := sendAndTally(t, load.Target{Method: "GET", URL: "http://" + l.Addr().String() + "/x"})
+	const url = "http://" + need.RefusingAddress + "/x"
+	sum := sendAndTally(t, load.Target{Method: "GET", URL: url})
 	require.Len(t, sum.Failures, stats.MaxFailuresOfCause)
 	f := sum.Failures[0]
 	require.Equal(t, causeRefused, f.Cause.Name)
 	require.Contains(t, f.Cause.Example, "refused")
-	require.Equal(t, "http://"+l.Addr().String()+"/x", f.URL)
+	require.Equal(t, url, f.URL)
 	require.Equal(t, stats.Content{}, f.Answer)
 }
 

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"encoding/pem"
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -131,7 +130,7 @@ func openShop(t *testing.T) *shop {
 
 // newCluster chooses the addresses of the cluster that the next commands start and use.
 func (s *shop) newCluster(t *testing.T) {
-	gate, manager := freeAddress(t), freeAddress(t)
+	gate, manager := need.FreeAddress(), need.FreeAddress()
 	s.addresses = strings.NewReplacer(
 		"127.0.0.1:8080", s.target, "127.0.0.1:8443", s.secure, "127.0.0.1:7400", gate,
 		"localhost:8080", strings.Replace(s.target, "127.0.0.1", "localhost", 1),
@@ -143,14 +142,6 @@ func (s *shop) newCluster(t *testing.T) {
 		"--program ./examples/checkout", "--program "+filepath.Join(s.folder, "bin", "checkout"),
 		"> +10%", "> +100000%", // two runs of one second may differ by more than 10 %
 	)
-}
-
-// freeAddress returns an address on which nothing listens.
-func freeAddress(t *testing.T) string {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	defer listener.Close()
-	return listener.Addr().String()
 }
 
 // times matches the durations of load, which adapted shortens to one second.

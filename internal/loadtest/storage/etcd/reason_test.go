@@ -17,9 +17,6 @@ func TestALedgerWithoutAConnectionSaysWhy(t *testing.T) {
 	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	require.NoError(t, closed.Close())
 	go func() { // This server closes each connection at once, as a TLS server does if its client has no TLS.
 		for {
 			socket, err := listener.Accept()
@@ -30,11 +27,11 @@ func TestALedgerWithoutAConnectionSaysWhy(t *testing.T) {
 		}
 	}()
 	t.Cleanup(func() { _ = listener.Close() })
-	_, refused := net.Dial("tcp", closed.Addr().String())
+	_, refused := net.Dial("tcp", need.RefusingAddress)
 	require.Error(t, refused)
 	for _, c := range []struct{ want, address, password string }{
-		{refused.Error(), closed.Addr().String(), ""},
-		{refused.Error(), closed.Addr().String(), "secret"},
+		{refused.Error(), need.RefusingAddress, ""},
+		{refused.Error(), need.RefusingAddress, "secret"},
 		{"it closes the connection at once", listener.Addr().String(), ""},
 	} {
 		l, err := Open(Config{Endpoints: []string{c.address}, User: "me", Password: c.password})
