@@ -92,8 +92,8 @@ type datacenterState struct {
 	hinted          bool  // Complete was called for it
 	completeThrough int64 // the last window that it has reported as complete
 
-	// After a silence of the datacenter, or of the gate itself, the entries since silentSince arrive late, until about
-	// the time catchUp.
+	// After a silence of the datacenter or of the gate itself, and under backpressure, the entries since silentSince
+	// arrive late, until about the time catchUp.
 	silentSince Time
 	catchUp     Time
 }
