@@ -1,10 +1,10 @@
 package containers
 
 import (
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 )
 
@@ -42,10 +42,12 @@ func TestRefusedCommand(t *testing.T) {
 	}
 }
 
-// TestRefusedSometimes is refused under most seeds, but not under that of the first run.
+// TestRefusedSometimes is refused only if its goroutine overtakes it, which does not happen in the first run.
 func TestRefusedSometimes(t *testing.T) {
 	must(t)(Start("redis"))
-	if rand.N(4) != 0 {
+	var overtaken atomic.Bool
+	go overtaken.Store(true)
+	if overtaken.Load() {
 		must(t)(Start("mongo"))
 	}
 }
