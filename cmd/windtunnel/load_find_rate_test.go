@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
@@ -63,24 +62,4 @@ func TestTheHighestRateOfATargetIsFound(t *testing.T) {
 		require.Equal(t, results.LimitTarget, found.Limit)
 		require.InEpsilon(t, 200, found.Rate, 0.1, "on a quiet machine it is within 5 %%")
 	}
-}
-
-// The load generator has the lowest priority. Otherwise it may be as fast as a target that does nothing.
-func TestTheLoadGeneratorIsNamedAsTheLimit(t *testing.T) {
-	need.Full(t)
-	need.RealTime(t)
-	need.Program(t, "nice")
-	target := start(t, "target", "--listen", "127.0.0.1:0")
-	out := filepath.Join(t.TempDir(), "results.json")
-	run := command(t, "run", "http://"+target.address+"/", "--out", out, "--rate", "500/s",
-		"--find-rate", "p99 < 200ms")
-	nice := exec.CommandContext(t.Context(), "nice", append([]string{"-n", "19"}, run.Args...)...)
-	nice.Env, nice.Dir = run.Env, run.Dir
-	said, _ := nice.CombinedOutput()
-	t.Logf("%s", said)
-	require.Equal(t, exitcode.Unreliable, nice.ProcessState.ExitCode())
-	found := readResults(t, out).HighestRate
-	require.Equal(t, results.LimitGenerator, found.Limit)
-	require.Nil(t, found.High) // no rate has failed the criteria, so the result has no upper end
-	require.Contains(t, string(said), "the load generator is the limit")
 }

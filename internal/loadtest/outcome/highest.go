@@ -35,6 +35,8 @@ func DescribeHighest(h *results.HighestRate) string {
 	case h.Limit == results.LimitUnconfirmed && h.High != nil:
 		return fmt.Sprintf("no verdict: %s holds in short steps, but not in a long one; search with a longer --for",
 			h.Text(*h.High))
+	case h.Limit == results.LimitUnconfirmed:
+		return "no verdict: the load generator was late in the long step that must confirm the rate; give it more CPU"
 	case h.Rate == 0 && h.Limit == results.LimitGenerator:
 		return "no rate could be measured: the load generator was late in each step"
 	case h.Rate == 0 && h.High == nil:

@@ -39,6 +39,14 @@ func TestASearchStatesItsResultFirst(t *testing.T) {
 			"shop: no rate could be measured: the load generator was late in each step\n", exitcode.Unreliable,
 		},
 		{
+			results.HighestRate{High: &high, Limit: results.LimitUnconfirmed},
+			"shop: no verdict: 207/s holds in short steps, but not in a long one", exitcode.Unreliable,
+		},
+		{
+			results.HighestRate{Limit: results.LimitUnconfirmed},
+			"shop: no verdict: the load generator was late in the long step", exitcode.Unreliable,
+		},
+		{
 			results.HighestRate{Rate: 200, Limit: results.LimitStopped},
 			"shop: 200/s holds, and perhaps more: the search ended before a higher rate failed\n", exitcode.Incomplete,
 		},

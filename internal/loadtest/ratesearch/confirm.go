@@ -1,6 +1,9 @@
 package ratesearch
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // afterFailure is the factor by which the rate is lowered after a failed confirmation.
 const afterFailure = 0.95
@@ -21,6 +24,7 @@ func confirm(c Config, found Decision, tests []Step, left time.Duration) Decisio
 	if len(tests) == 0 {
 		return next
 	}
+	failed := math.Inf(1) // the rate of the last long step that the target has failed
 	for _, s := range tests {
 		switch {
 		case s.Holds(): // the step has met all criteria
@@ -28,11 +32,11 @@ func confirm(c Config, found Decision, tests []Step, left time.Duration) Decisio
 			return found
 		case !s.Late: // A step in which the load generator sent too late says nothing about the target.
 			found.State, next.Rate = Found, max(afterFailure*s.Rate, c.Lowest)
-			next.Estimate = Estimate{Rate: next.Rate, Low: next.Rate, High: s.Rate}
+			next.Estimate, failed = Estimate{Rate: next.Rate, Low: next.Rate, High: s.Rate}, s.Rate
 		}
 	}
 	if left < next.Length+c.Journey {
-		return Decision{State: Unconfirmed, Estimate: Estimate{High: tests[len(tests)-1].Rate}}
+		return Decision{State: Unconfirmed, Estimate: Estimate{High: failed}}
 	}
 	return next
 }

@@ -74,7 +74,7 @@ const (
 	NoneHolds        // not even the lowest rate holds
 	AllHold          // every rate holds, up to Config.Highest or until the time was over
 	GeneratorLimited // the target sustains the highest rate that the load generator can send
-	Unconfirmed      // what held in short steps has failed in a longer one, and the time is over
+	Unconfirmed      // no long step has confirmed what held in short steps, and the time is over
 )
 
 // Decision is what comes next, and what is known so far.

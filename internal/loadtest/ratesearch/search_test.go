@@ -156,6 +156,18 @@ func TestOneDisturbedStepDecidesNothing(t *testing.T) {
 	}
 }
 
+func TestALateConfirmationDoesNotBlameTheTarget(t *testing.T) {
+	q, random := queue{servers: 4, service: 20 * time.Millisecond, limit: time.Second}, rand.New(rand.NewPCG(1, 1))
+	var steps []Step
+	d := Plan(config(), steps)
+	for ; d.State == Searching; d = Plan(config(), steps) {
+		s := q.run(d, random)
+		s.Late = s.Confirms
+		steps = append(steps, s)
+	}
+	require.Equal(t, Decision{State: Unconfirmed, Estimate: Estimate{High: math.Inf(1)}}, d)
+}
+
 // The target accepts 20 requests a second, plus a limited burst. It refuses the other requests at once.
 func TestABurstIsNotMistakenForASustainableRate(t *testing.T) {
 	for _, burst := range []float64{10, 100, 300, 1000} {
