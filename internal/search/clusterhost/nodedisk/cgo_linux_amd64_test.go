@@ -76,6 +76,7 @@ func TestCCodeUsesTheSimulatedDisk(t *testing.T) {
 func TestSQLiteLosesCommitsOnlyWithoutSyncs(t *testing.T) {
 	need.Full(t)
 	need.CC(t)
+	need.Program(t, "/usr/lib/*/libsqlite3.a")
 	binary := build(t, "sqlite")
 	for pragmas, mayLose := range map[string]bool{
 		"PRAGMA synchronous=EXTRA":                           false,

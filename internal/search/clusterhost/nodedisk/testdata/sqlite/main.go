@@ -3,7 +3,7 @@
 package main
 
 /*
-#cgo LDFLAGS: -l:libsqlite3.so.0
+#cgo LDFLAGS: -lsqlite3
 #include <stdlib.h>
 int sqlite3_open(const char *, void **);
 int sqlite3_exec(void *, const char *, int (*)(void *, int, char **, char **), void *, char **);
