@@ -54,19 +54,28 @@ func TestSocketsAsInTheKernel(t *testing.T) {
 	if _, err := os.Stat("/proc/sys/net/ipv6"); err != nil {
 		t.Skip("this kernel has no IPv6")
 	}
+	type batch struct{ from, count int }
+	var batches []batch
+	// These reach rare states: a dual-stack socket that changes from IPv6 to IPv4, and a bind after a refused connect.
+	for _, seed := range []int{8682, 9351, 10149, 10396, 14546, 40316} {
+		batches = append(batches, batch{seed, 1})
+	}
+	for from := 0; from < need.AtFull(500, 50000); from += perProcess {
+		batches = append(batches, batch{from, perProcess})
+	}
 	differences := 0
-	for from, end := 0, need.AtFull(500, 50000); from < end; from += perProcess {
-		args := []string{fmt.Sprint(from), fmt.Sprint(min(perProcess, end-from))}
+	for _, b := range batches {
+		args := []string{fmt.Sprint(b.from), fmt.Sprint(b.count)}
 		native := natively(t, path, args...)
 		for _, step := range []string{"accept: ok", "sendto: ok", "edges: ok 1", "ECONNRESET", "SIGPIPE 1"} {
-			require.True(t, end-from < perProcess || strings.Contains(native, step), "no sequence has %q", step)
+			require.True(t, b.count == 1 || strings.Contains(native, step), "no sequence has %q", step)
 		}
 		printed, _ := runToEnd(t, path, Config{Args: args})
 		want, got := strings.Split(native, "sequence ")[1:], strings.Split(printed, "sequence ")[1:]
 		require.Len(t, got, len(want))
 		for i := range want {
 			// On a busy machine, Linux may deliver a packet after the call that has sent it.
-			if got[i] == want[i] || "sequence "+got[i] == natively(t, path, fmt.Sprint(from+i), "1") {
+			if got[i] == want[i] || "sequence "+got[i] == natively(t, path, fmt.Sprint(b.from+i), "1") {
 				continue
 			}
 			t.Errorf("sequence %s", firstDifference(want[i], got[i]))

@@ -115,13 +115,13 @@ func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 	case k.holdsPort() || k.state != unconnected && k.state != ended:
 		return unix.EINVAL
 	}
-	before, wasOnlyIPv6 := k.localEnd, k.options[onlyIPv6]
+	before, wasOnlyIPv6 := k.localEnd.Port, k.options[onlyIPv6]
 	k.localEnd = to
 	if address.Is6() && !address.IsUnspecified() {
 		k.options[onlyIPv6] = 1
 	}
 	if to.Port != 0 && s.collides(k) {
-		k.localEnd, k.options[onlyIPv6] = before, wasOnlyIPv6
+		k.localEnd, k.options[onlyIPv6] = endpointOf(k.wildcard(), before), wasOnlyIPv6
 		return unix.EADDRINUSE
 	}
 	k.releasedPort = false
@@ -132,17 +132,23 @@ func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 
 // unbind gives up the parts of a socket's address that were assigned automatically, and not by a call of bind.
 func (k *socket) unbind() {
+	if !k.boundAddress {
+		k.localEnd.Address = k.wildcard().As16()
+	}
 	switch {
-	case k.boundAddress:
-	case k.isIPv6:
-		k.localEnd.Address = netip.IPv6Unspecified().As16()
-	default:
-		k.localEnd.Address = netip.IPv4Unspecified().As16()
-	}
-	k.releasedPort = !k.boundPort
-	if k.releasedPort && k.protocol != tcp {
+	case k.boundPort:
+	case k.protocol != tcp:
 		k.localEnd.Port = 0
+	case k.state == listening: // A connection has released its port when it ended.
+		k.releasedPort = true
 	}
+}
+
+func (k *socket) wildcard() netip.Addr {
+	if k.isIPv6 {
+		return netip.IPv6Unspecified()
+	}
+	return netip.IPv4Unspecified()
 }
 
 // route returns the source and destination of a packet that k, which must have a port, sends to wanted. It refuses
@@ -157,6 +163,9 @@ func (s *stack) route(k *socket, wanted endpoint) (from, to endpoint, err unix.E
 		target = loopback4
 	default:
 		target = netip.IPv6Loopback()
+	}
+	if target.Is4() && source.Is6() { // a dual-stack socket, which may have connected to an IPv6 address before
+		source = netip.IPv4Unspecified()
 	}
 	switch {
 	case target.Is4() && k.options[onlyIPv6] != 0:

@@ -366,8 +366,8 @@ func (s *stack) disconnect(k *socket) {
 		k.readShut, k.writeShut, k.peerEnded, k.connectPending = false, false, false, false
 		k.begin, k.end, k.taken, k.inFlight = 0, 0, 0, 0
 	}
-	k.state = unconnected
 	k.unbind()
+	k.state = unconnected
 	s.notify(k, stateEdge)
 }
 

@@ -15,10 +15,14 @@ const maxDatagram4, maxDatagram6 = 65507, 65527 // the largest UDP payloads over
 func (s *stack) associate(k *socket, wanted endpoint) unix.Errno {
 	s.ensurePort(k)
 	from, to, err := s.route(k, wanted)
-	if err == 0 {
-		k.state, k.localEnd, k.peer = connected, from, to
+	if err != 0 {
+		return err
 	}
-	return err
+	k.state, k.peer = connected, to
+	if k.covers(from.addr()) { // Linux keeps the IPv6 address of an earlier connect, which then receives no IPv4.
+		k.localEnd = from
+	}
+	return 0
 }
 
 func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno {
@@ -38,7 +42,7 @@ func (s *stack) sendDatagram(k *socket, wanted endpoint, data []byte) unix.Errno
 	case k.writeShut:
 		return unix.EPIPE
 	}
-	learnsOfRefusal := k.state == connected && k.peer == to
+	learnsOfRefusal := k.state == connected && k.peer == to && k.covers(from.addr())
 	if !s.isLocal(to.addr()) {
 		e := Event{
 			Kind: shm.FrameDatagram, Address: numberOf(to.addr()), Port: to.Port, From: from.Port,

@@ -187,7 +187,6 @@ static void do_shutdown(struct slot *s) {
 	int how = draw(3);
 	is_shut[s->number] = true;
 	printf(" %d", how);
-	epoll_ctl(edge_epoll, EPOLL_CTL_DEL, s->fd, NULL); // Linux has another edge when the acknowledgement arrives.
 	show("shutdown", shutdown(s->fd, how));
 }
 
@@ -230,7 +229,7 @@ static void do_poll(struct slot *s) {
 static void do_watch(struct slot *s) {
 	static const int operations[] = {EPOLL_CTL_ADD, EPOLL_CTL_ADD, EPOLL_CTL_MOD, EPOLL_CTL_DEL};
 	static const unsigned events[] = {EPOLLIN, EPOLLOUT, EPOLLIN | EPOLLRDHUP, EPOLLIN | EPOLLOUT | EPOLLONESHOT, 0};
-	struct epoll_event e = {events[draw(5)], {.u32 = draw(1 << 20)}};
+	struct epoll_event e = {events[draw(5)], {.u64 = (uint64_t)s->number << 32 | draw(1 << 20)}};
 	int operation = operations[draw(4)];
 	printf(" %d %x", operation, e.events);
 	show("epoll_ctl", epoll_ctl(epoll, operation, s->fd, &e));
@@ -245,7 +244,11 @@ static int by_data(const void *a, const void *b) {
 
 static void show_events(const char *what, int instance) {
 	struct epoll_event events[STEPS];
-	int count = show(what, epoll_wait(instance, events, STEPS, 0));
+	int count = epoll_wait(instance, events, STEPS, 0);
+	// After a shutdown, Linux has another edge when the delayed acknowledgement arrives, whichever descriptor is watched.
+	for (int i = count - 1; i >= 0; i--)
+		if (instance == edge_epoll && is_shut[events[i].data.u64 >> 32]) events[i] = events[--count];
+	show(what, count);
 	qsort(events, count, sizeof *events, by_data);
 	for (int i = 0; i < count; i++) printf(" %x:%x", events[i].data.u32, events[i].events);
 }
