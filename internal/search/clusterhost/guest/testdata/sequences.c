@@ -245,7 +245,7 @@ static int by_data(const void *a, const void *b) {
 static void show_events(const char *what, int instance) {
 	struct epoll_event events[STEPS];
 	int count = epoll_wait(instance, events, STEPS, 0);
-	// After a shutdown, Linux has another edge when the delayed acknowledgement arrives, whichever descriptor is watched.
+	// After a shutdown, Linux has another edge when the delayed acknowledgement arrives.
 	for (int i = count - 1; i >= 0; i--)
 		if (instance == edge_epoll && is_shut[events[i].data.u64 >> 32]) events[i] = events[--count];
 	show(what, count);
