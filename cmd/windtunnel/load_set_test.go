@@ -7,8 +7,10 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,13 +37,15 @@ func TestARunningJobIsChanged(t *testing.T) {
 		t.Skip("there is no folder in which run can leave its address")
 	}
 	var mu sync.Mutex
-	seen, enough := map[string]int{}, make(chan struct{})
+	var hasRisen atomic.Bool
+	seen := map[string]int{}
 	target := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
 		seen[r.URL.Path]++
-		if r.URL.Path == "/open/1300" && seen[r.URL.Path] == 1 { // only 1,200 requests were planned
-			close(enough)
+		// Only 1,200 requests were planned. On a busy machine, any single request may time out before it arrives.
+		if counter, _ := strconv.Atoi(strings.TrimPrefix(r.URL.Path, "/open/")); counter >= 1300 {
+			hasRisen.Store(true)
 		}
 	}))
 	defer target.Close()
@@ -75,11 +79,7 @@ func TestARunningJobIsChanged(t *testing.T) {
 		require.Contains(t, said+problems, c.want)
 		require.Equal(t, c.code, code)
 	}
-	select {
-	case <-enough:
-	case <-time.After(2 * time.Minute):
-		t.Fatal("the rate has not risen")
-	}
+	require.Eventually(t, hasRisen.Load, 2*time.Minute, 50*time.Millisecond, "the rate has not risen")
 	code, said, problems := windtunnel(t, "cancel", job)
 	require.Zero(t, code, "%s%s", said, problems)
 	run.awaitMatch(t, `changed +(open, users: paused at)`)
