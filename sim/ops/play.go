@@ -199,8 +199,7 @@ func (c *checker) checkProgram(
 			return nil
 		}
 		f := &program.Finding{Kind: kind, Test: c.t.Name(), Program: p.String(), Took: time.Since(concurrent)}
-		f.Causes, f.Hanging = causesOf(p, kind, s, o), hangingOf(p, kind, s, o)
-		f.Text = c.describe(p, f, s, o)
+		f.Text, f.Causes = c.describe(p, f, s, o), causesOf(p, kind, s, o)
 		return f
 	}
 	for i, o := range first {

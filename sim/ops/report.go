@@ -21,30 +21,18 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 		}
 		return text + strings.Join(names, "")
 	}
-	if len(f.Hanging) > 0 {
-		return text + "this also happens when the calls follow each other\n"
+	// waits reports whether every call that never returned in o also never returned in the sequential run r.
+	waits := func(r sequentialRun) bool { return r.covers(o, running) }
+	// A call that also hangs in a sequential run is a finding only if its operation is marked with Returns, which
+	// requires that it always returns.
+	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) {
+		return text + program.AlsoSequential
 	}
 	text += "no sequential order gives this"
 	if possible := c.possible(p, s.runs[0].results, o.results); possible != "" {
 		text += "; one gives " + possible
 	}
 	return text + "\n"
-}
-
-// hangingOf returns the value for program.Finding.Hanging. A call that also hangs in a sequential run is a finding only
-// if its operation is marked with Returns, which requires that it always returns.
-func hangingOf(p program.Program, kind program.Kind, s *specification, o outcome) (names []string) {
-	// waits reports whether every call that never returned in o also never returned in the sequential run r.
-	waits := func(r sequentialRun) bool { return r.covers(o, running) }
-	if kind != program.Hang || !slices.ContainsFunc(s.runs, waits) {
-		return nil
-	}
-	for i, call := range p.Calls() {
-		if o.results[i].State == running {
-			names = appendNew(names, call.Operation)
-		}
-	}
-	return names
 }
 
 // causesOf returns the value for program.Finding.Causes. Stored failures are identified by it, so it must not change:

@@ -29,10 +29,11 @@ type Finding struct {
 	// Causes has the messages of the calls that panic, or the functions that have started the goroutines of a Leak.
 	// It is nil in the report of an earlier release.
 	Causes []string
-	// Hanging has the operations that never return, if the finding is a Hang that needs no concurrency.
-	Hanging []string
-	Took    time.Duration // time from the program's first concurrent run to the failing run
+	Took   time.Duration // time from the program's first concurrent run to the failing run
 }
+
+// AlsoSequential ends the Text of a Hang that needs no concurrency.
+const AlsoSequential = "this also happens when the calls follow each other\n"
 
 // Details returns the text of the finding with advice, and with the command that repeats it.
 func (f Finding) Details() string { return f.Text + advice(f.Text) + f.LastLine() }
