@@ -127,3 +127,19 @@ func TestAcceptingAWrongResultOfATypeHidesNoOther(t *testing.T) {
 	out, failed = search("orders,invoices", "3")
 	require.Zero(t, failed, "a single call of accept must cover both failures\n%s", out)
 }
+
+func TestAcceptingAHangOfATypeHidesNoOther(t *testing.T) {
+	need.Nightly(t)
+	enterModule(t, "testdata/ops")
+	search := func(bugs, seed string, want int) string {
+		t.Setenv("BUGS", bugs)
+		code, out := testCommandLine(t, "test", "./hangs", "--no-plain", "--seed", seed, "--seeds=40", "--for=20m")
+		require.Equal(t, want, code, out)
+		return out
+	}
+	search("pay", "1", exitcode.Failed)
+	code, out := testCommandLine(t, "accept", "--all", "--reason", "planted")
+	require.Equal(t, exitcode.OK, code, out)
+	search("pay", "2", exitcode.OK)
+	require.Contains(t, search("pay,ship", "2", exitcode.Failed), "Ship() never returns")
+}

@@ -91,8 +91,8 @@ type Parts struct {
 	Then string `json:"then,omitempty"`
 	// Generated reports that the message lists generated operations, which differ from run to run.
 	Generated bool `json:"generated,omitempty"`
-	// Operations has the sorted names of the operations that a program of ops.Check calls concurrently, or all its
-	// operations if the failure needs no concurrency.
+	// Operations has the sorted names of the operations that a program of ops.Check calls concurrently, and of the
+	// operations that hang without concurrency.
 	Operations []string `json:"operations,omitempty"`
 	// Causes has the messages with which the calls of that program panic, or the functions that have started its leaked
 	// goroutines.

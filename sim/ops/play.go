@@ -199,7 +199,8 @@ func (c *checker) checkProgram(
 			return nil
 		}
 		f := &program.Finding{Kind: kind, Test: c.t.Name(), Program: p.String(), Took: time.Since(concurrent)}
-		f.Text, f.Causes = c.describe(p, f, s, o), causesOf(p, kind, s, o)
+		f.Causes = causesOf(p, kind, s, o)
+		f.Text = c.describe(p, f, s, o)
 		return f
 	}
 	for i, o := range first {

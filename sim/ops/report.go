@@ -21,12 +21,8 @@ func (c *checker) describe(p program.Program, f *program.Finding, s *specificati
 		}
 		return text + strings.Join(names, "")
 	}
-	// waits reports whether every call that never returned in o also never returned in the sequential run r.
-	waits := func(r sequentialRun) bool { return r.covers(o, running) }
-	// A call that also hangs in a sequential run is a finding only if its operation is marked with Returns, which
-	// requires that it always returns.
-	if f.Kind == program.Hang && slices.ContainsFunc(s.runs, waits) {
-		return text + program.AlsoSequential
+	if f.Kind == program.Hang && len(f.Causes) > 0 {
+		return text + "this also happens when the calls follow each other\n"
 	}
 	text += "no sequential order gives this"
 	if possible := c.possible(p, s.runs[0].results, o.results); possible != "" {
@@ -48,6 +44,15 @@ func causesOf(p program.Program, kind program.Kind, s *specification, o outcome)
 	case program.Leak:
 		for _, g := range s.leftGoroutines {
 			causes = appendNew(causes, path.Base(g.Creator))
+		}
+	case program.Hang:
+		// A call that also hangs in a sequential run is a finding only if its operation is marked with Returns, which
+		// requires that it always returns.
+		sequential := slices.ContainsFunc(s.runs, func(r sequentialRun) bool { return r.covers(o, running) })
+		for i, call := range p.Calls() {
+			if sequential && o.results[i].State == running {
+				causes = appendNew(causes, call.Operation)
+			}
 		}
 	case program.Panics:
 		for i, r := range o.results {

@@ -21,19 +21,19 @@ const (
 
 // Finding is a run of a program (a list of calls that ops.Check has generated) that no sequential order of its calls
 // explains.
+//
+// Do not add a field: encoding each field as JSON passes scheduling points, and failure files identify points by
+// number.
 type Finding struct {
 	Kind    Kind
 	Test    string // the test or subtest that calls Check
 	Program string
 	Text    string // the calls and their results, for readers
-	// Causes has the messages of the calls that panic, or the functions that have started the goroutines of a Leak.
-	// It is nil in the report of an earlier release.
+	// Causes has the messages of the calls that panic, the functions that have started the goroutines of a Leak, or the
+	// operations of a Hang that never return even without concurrency. It is nil in the report of an earlier release.
 	Causes []string
 	Took   time.Duration // time from the program's first concurrent run to the failing run
 }
-
-// AlsoSequential ends the Text of a Hang that needs no concurrency.
-const AlsoSequential = "this also happens when the calls follow each other\n"
 
 // Details returns the text of the finding with advice, and with the command that repeats it.
 func (f Finding) Details() string { return f.Text + advice(f.Text) + f.LastLine() }

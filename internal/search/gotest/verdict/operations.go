@@ -11,21 +11,21 @@ import (
 
 // partsOf returns the parts of a failure that ops.Check has found.
 func partsOf(found program.Finding) *explore.Parts {
-	parts := &explore.Parts{Generated: true, Operations: operationsIn(found.Program, found.Text), Causes: found.Causes}
+	if found.Kind == program.Hang {
+		return &explore.Parts{Generated: true, Operations: operationsIn(found.Program, found.Causes...)}
+	}
+	parts := &explore.Parts{Generated: true, Operations: operationsIn(found.Program), Causes: found.Causes}
 	if found.Causes == nil {
 		parts.Causes = releasedCauses(Symptom(found.Kind), found.Text)
 	}
 	return parts
 }
 
-// operationsIn returns the value for explore.Parts.Operations, given the name of a program and its failure's text.
-func operationsIn(name, text string) (names []string) {
+// operationsIn returns the value for explore.Parts.Operations, given the name of a program and its calls that hang.
+func operationsIn(name string, hanging ...string) []string {
 	p, _ := program.Parse(name) // A text that does not parse has no calls.
-	calls := slices.Concat(p.Beside...)
-	if strings.Contains(text, program.AlsoSequential) { // Any of the calls may be the one that hangs.
-		calls = p.Calls()
-	}
-	for _, call := range calls {
+	names := slices.Clone(hanging)
+	for _, call := range slices.Concat(p.Beside...) {
 		names = append(names, call.Operation)
 	}
 	slices.Sort(names)
@@ -53,9 +53,9 @@ func programForm(p gotest.Package, f *explore.Failure) string {
 	return strings.Join(slices.Compact(parts), " ")
 }
 
-// Operations has the sorted names of the operations that a failing program of ops.Check calls concurrently, or all
-// its operations if the failure needs no concurrency. They tell apart the failures whose key has no line, such as two
-// wrong results of one type.
+// Operations has the sorted names of the operations that a failing program of ops.Check calls concurrently, and of
+// the operations that hang without concurrency. They tell apart the failures whose key has no line, such as two wrong
+// results of one type.
 //
 // A generated program also has calls that its failure does not need, so failures are compared by inclusion: if a known
 // failure calls Put and Get concurrently, it explains a program that calls Put, Get and Len, but not a program that

@@ -29,7 +29,7 @@ func partsIn(file explore.File, f *explore.Failure) (parts *explore.Parts) {
 	switch hint := repeatHint.FindStringSubmatch(f.Message); {
 	case hint != nil:
 		causes := releasedCauses(SymptomOf(f), f.Message)
-		return &explore.Parts{Generated: true, Operations: operationsIn(hint[1], ""), Causes: causes}
+		return &explore.Parts{Generated: true, Operations: operationsIn(hint[1]), Causes: causes}
 	case storeKey.MatchString(f.Key):
 		return &explore.Parts{Generated: true}
 	case addedText.MatchString(f.Message):
