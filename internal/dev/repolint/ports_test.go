@@ -3,6 +3,7 @@ package repolint
 import (
 	"go/ast"
 	"go/types"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -21,16 +22,21 @@ func TestTestsUseNoAddressOfAClosedServer(t *testing.T) {
 				continue
 			}
 			for _, use := range addressesAfterClose(block) {
-				t.Errorf("%s:%d: %s is closed: use need.RefusingAddress or need.FreeAddress",
-					s.name, s.line(use.Pos()), types.ExprString(use.X))
+				t.Errorf("%s:%d: %s is the address of a closed server: use need.RefusingAddress or need.FreeAddress",
+					s.name, s.line(use.Pos()), types.ExprString(use))
 			}
 		}
 	}
 }
 
-// addressesAfterClose returns each x.Addr and x.URL that follows a statement of the block that calls x.Close.
-func addressesAfterClose(block *ast.BlockStmt) (uses []*ast.SelectorExpr) {
+// addressText matches an expression for the address of a server, and captures the server.
+var addressText = regexp.MustCompile(`^(?:"[^"]*" \+ )?([\w.]+)\.(?:URL|Addr\(\)\.String\(\))`)
+
+// addressesAfterClose returns the uses of a server's address that follow a statement of the block that closes it. An
+// address is x.Addr, x.URL, or a variable that the block has set to one of them.
+func addressesAfterClose(block *ast.BlockStmt) (uses []ast.Expr) {
 	closed := map[string]bool{}
+	servers := map[string]string{} // for each variable with an address, the name of its server
 	for _, statement := range block.List {
 		_, isCall := statement.(*ast.ExprStmt)
 		ast.Inspect(statement, func(node ast.Node) bool {
@@ -45,9 +51,20 @@ func addressesAfterClose(block *ast.BlockStmt) (uses []*ast.SelectorExpr) {
 				if closed[types.ExprString(node.X)] && (node.Sel.Name == "Addr" || node.Sel.Name == "URL") {
 					uses = append(uses, node)
 				}
+			case *ast.Ident:
+				if closed[servers[node.Name]] {
+					uses = append(uses, node)
+				}
 			}
 			return true
 		})
+		if declared, ok := statement.(*ast.AssignStmt); ok && len(declared.Lhs) == len(declared.Rhs) {
+			for i, value := range declared.Rhs {
+				if parts := addressText.FindStringSubmatch(types.ExprString(value)); parts != nil {
+					servers[types.ExprString(declared.Lhs[i])] = parts[1]
+				}
+			}
+		}
 	}
 	return uses
 }
