@@ -115,13 +115,13 @@ func (s *stack) bind(k *socket, to endpoint) unix.Errno {
 	case k.holdsPort() || k.state != unconnected && k.state != ended:
 		return unix.EINVAL
 	}
-	before, wasOnlyIPv6 := k.localEnd.Port, k.options[onlyIPv6]
+	oldPort, wasOnlyIPv6 := k.localEnd.Port, k.options[onlyIPv6]
 	k.localEnd = to
 	if address.Is6() && !address.IsUnspecified() {
 		k.options[onlyIPv6] = 1
 	}
 	if to.Port != 0 && s.collides(k) {
-		k.localEnd, k.options[onlyIPv6] = endpointOf(k.wildcard(), before), wasOnlyIPv6
+		k.localEnd, k.options[onlyIPv6] = endpointOf(k.wildcard(), oldPort), wasOnlyIPv6
 		return unix.EADDRINUSE
 	}
 	k.releasedPort = false
