@@ -40,4 +40,4 @@ sim-night: export WINDTUNNEL_EFFORT = long
 sim-night: ## what every night runs: a search of the scenarios for NIGHT (5h), resumed from what is kept in out
 	go run ./cmd/windtunnel test ./scenarios --run '^TestScenarios$$' --no-plain --seeds 1000000000 --for $(NIGHT) --out out $(SIM_FLAGS)
 sim-merge: ## what follows the shards of a night: their folders in shards become one report in merged
-	go run ./cmd/windtunnel merge shards/* --out merged $(SIM_FLAGS)
+	go run ./cmd/windtunnel merge --out merged shards/* $(SIM_FLAGS)

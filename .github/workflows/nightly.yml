@@ -18,10 +18,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5]
         include:
-          - shard: 5
-            flags: --race
+          - {name: 1, shard: 1/4}
+          - {name: 2, shard: 2/4}
+          - {name: 3, shard: 3/4}
+          - {name: 4, shard: 4/4}
+          - {name: race, shard: 1/1, flags: --race} # Other flags make it a search of its own.
     steps:
       - uses: actions/checkout@v4
         with:
@@ -38,13 +40,13 @@ jobs:
       - run: make sim-night SIM_FLAGS="--shard $SHARD --seed $GITHUB_RUN_ID $FLAGS"
         env:
           FLAGS: ${{ matrix.flags }}
-          SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
+          SHARD: ${{ matrix.shard }}
         timeout-minutes: 345 # NIGHT, and time to shrink failures
         continue-on-error: true # the merge has the verdict
       - uses: actions/upload-artifact@v4
         if: always()
         with:
-          name: shard-${{ matrix.shard }}
+          name: shard-${{ matrix.name }}
           path: out
           overwrite: true
           retention-days: 7
@@ -73,7 +75,8 @@ jobs:
         with:
           pattern: shard-*
           path: shards
-      - run: make sim-merge SIM_FLAGS="--github --junit junit.xml --summary $GITHUB_STEP_SUMMARY"
+      # No other shard shows that the search with --race is missing, so its folder is named.
+      - run: make sim-merge SIM_FLAGS="shards/shard-race --github --junit junit.xml --summary $GITHUB_STEP_SUMMARY"
       - run: .ci/open-issues merged
         if: failure()
         env:

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,6 +18,11 @@ import (
 // workflow has the fields of a GitHub Actions workflow that the tests check.
 type workflow struct {
 	Jobs map[string]struct {
+		Strategy struct {
+			Matrix struct {
+				Include []struct{ Name, Shard, Flags string } `yaml:"include"`
+			} `yaml:"matrix"`
+		} `yaml:"strategy"`
 		Steps []struct {
 			Uses string            `yaml:"uses"`
 			Run  string            `yaml:"run"`
@@ -74,6 +80,20 @@ func TestWorkflowsRunWhatMakeRuns(t *testing.T) {
 	}
 }
 
+// A merge takes shards with different flags for different searches, and fails unless each search is complete.
+func TestEachSearchOfTheNightHasAllItsShards(t *testing.T) {
+	searches := map[string][]string{} // the shards, by their flags
+	for _, machine := range ownWorkflow(t, "nightly.yml").Jobs["shard"].Strategy.Matrix.Include {
+		searches[machine.Flags] = append(searches[machine.Flags], machine.Shard)
+	}
+	require.Contains(t, searches, "--race")
+	for flags, shards := range searches {
+		for i, shard := range shards {
+			require.Equal(t, fmt.Sprintf("%d/%d", i+1, len(shards)), shard, "the search with the flags %q", flags)
+		}
+	}
+}
+
 // recipe returns the command that a Makefile target runs.
 func recipe(t *testing.T, makefile, target string) string {
 	t.Helper()
@@ -104,6 +124,7 @@ func checkFlags(t *testing.T, job, recipe, flags string) {
 		require.Equal(t, []any{"out", "2/4", uint64(7)}, []any{cli.Test.Out, cli.Test.Shard.String(), cli.Test.Seed})
 	case "merge":
 		require.True(t, cli.Merge.GitHub)
+		require.Equal(t, []string{"shards/*", "shards/shard-race"}, cli.Merge.Folders)
 		require.Equal(t, []string{"merged", "$GITHUB_STEP_SUMMARY"}, []string{cli.Merge.Out, cli.Merge.Summary})
 	default:
 		require.True(t, cli.Sim.GitHub)
