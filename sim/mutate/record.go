@@ -108,12 +108,13 @@ func parseSchedules(text string) (int, error) {
 }
 
 // Stale returns one sentence about the mutants that the record lacks, and one about recorded mutants that do not exist.
+// A mutant that an ordinary test must catch needs no record, because no number of schedules is measured for it.
 func (record Record) Stale(mutants []Mutant) []string {
 	var unknown, gone []string
 	known := map[string]bool{}
 	for _, m := range mutants {
 		known[m.ID] = true
-		if _, ok := record[m.ID]; !ok {
+		if _, ok := record[m.ID]; !ok && m.Scenario != "" {
 			unknown = append(unknown, m.ID)
 		}
 	}

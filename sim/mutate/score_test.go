@@ -247,7 +247,7 @@ func TestAMutantThatDoesBadlyOnFewBaseSeedsIsMeasuredOnMore(t *testing.T) {
 func TestAStaleRecordNamesUnmeasuredAndRemovedMutants(t *testing.T) {
 	record := Record{"a": {}, "gone": {}, "left": {}}
 	require.Equal(t, []string{"not measured yet: b, c", "measured, but no mutant any more: gone, left"},
-		record.Stale([]Mutant{{ID: "a"}, {ID: "b"}, {ID: "c"}}))
+		record.Stale([]Mutant{{ID: "a"}, {ID: "b", Scenario: "s"}, {ID: "c", Scenario: "s"}, {ID: "by-a-test"}}))
 	require.Empty(t, record.Stale([]Mutant{{ID: "a"}, {ID: "gone"}, {ID: "left"}}))
 }
 
