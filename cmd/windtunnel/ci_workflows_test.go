@@ -20,7 +20,7 @@ type workflow struct {
 	Jobs map[string]struct {
 		Strategy struct {
 			Matrix struct {
-				Include []struct{ Name, Shard, Flags string } `yaml:"include"`
+				Include []struct{ Shard, Flags string } `yaml:"include"`
 			} `yaml:"matrix"`
 		} `yaml:"strategy"`
 		Steps []struct {
@@ -80,7 +80,7 @@ func TestWorkflowsRunWhatMakeRuns(t *testing.T) {
 	}
 }
 
-// A merge takes shards with different flags for different searches, and fails unless each search is complete.
+// Shards with different flags belong to different searches, and a merge fails unless each search is complete.
 func TestEachSearchOfTheNightHasAllItsShards(t *testing.T) {
 	searches := map[string][]string{} // the shards, by their flags
 	for _, machine := range ownWorkflow(t, "nightly.yml").Jobs["shard"].Strategy.Matrix.Include {
