@@ -2,10 +2,13 @@ package repolint
 
 import (
 	"go/ast"
+	"go/parser"
 	"go/types"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 // The tests of several packages run at once, and the system reuses the port of a closed server. A test that still uses
@@ -26,6 +29,25 @@ func TestTestsUseNoAddressOfAClosedServer(t *testing.T) {
 					s.name, s.line(use.Pos()), types.ExprString(use))
 			}
 		}
+	}
+}
+
+func TestAnAddressIsFoundOnlyAfterItsServerIsClosed(t *testing.T) {
+	for code, want := range map[string][]string{
+		`s.Close(); get(s.URL)`:                                   {"s.URL"},
+		`url := s.URL; s.Close(); get(url)`:                       {"url"},
+		`url := "http://" + l.Addr().String(); l.Close(); f(url)`: {"url"},
+		`url := s.URL; get(url); s.Close()`:                       nil,
+		`url := s.URL; defer s.Close(); get(url)`:                 nil,
+		`url := s.URL; other.Close(); get(url)`:                   nil,
+	} {
+		function, err := parser.ParseExpr("func() {" + code + "}")
+		require.NoError(t, err)
+		var found []string
+		for _, use := range addressesAfterClose(function.(*ast.FuncLit).Body) {
+			found = append(found, types.ExprString(use))
+		}
+		require.Equal(t, want, found, code)
 	}
 }
 
