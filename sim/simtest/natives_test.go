@@ -24,6 +24,7 @@ import (
 	"github.com/windtunnel/windtunnel/core/rpc"
 	"github.com/windtunnel/windtunnel/core/rpc/rpchttp"
 	"github.com/windtunnel/windtunnel/internal/dev/need"
+	"github.com/windtunnel/windtunnel/internal/simlib/natives"
 	"github.com/windtunnel/windtunnel/sim"
 	"github.com/windtunnel/windtunnel/sim/check"
 	"github.com/windtunnel/windtunnel/sim/simtest"
@@ -268,8 +269,9 @@ func TestFixtureEarlierGoroutine(t *testing.T) {
 	defer close(requests)
 	go func() {
 		for request := range requests {
-			time.Sleep(20 * time.Millisecond)
-			request.Done()
+			if natives.Probed == nil { // The probe gets no answer, so it always sees the wait.
+				request.Done()
+			}
 		}
 	}()
 	simtest.CheckWith(t, simtest.Options{Seeds: 1}, inWorld(sim.Config{}, func(core.Env) bool {
