@@ -43,7 +43,7 @@ func (p *Plan) Job(target string) string {
 		for n, pause := range w.Steps {
 			line(true, "      - {name: %s%d, pause: %vs, http: %s}", NameOf(i), n+1, pause, w.request(NameOf(i), n))
 		}
-		line(w.Function, "    http: {timeout: %vs}", Timeout)
+		line(w.Function, "    http: {%s}", w.httpSettings())
 	}
 	return b.String()
 }
@@ -59,16 +59,22 @@ func checks() map[Check]string {
 
 // request returns the YAML value of the key http for a step, counted from 0, of the workflow with this name.
 func (w Workflow) request(name string, step int) string {
-	query, more := "", ""
+	query := ""
 	if w.NeedsValue {
 		query = "?token=${a.token}"
 	}
+	return fmt.Sprintf(`{url: "/%[1]s/%[1]s%d/${counter}%s", %s}`, name, step+1, query, w.httpSettings())
+}
+
+// httpSettings returns the entries of the key http that apply to plain requests and to those of a function.
+func (w Workflow) httpSettings() string {
+	settings := fmt.Sprintf("timeout: %vs", Timeout)
 	for i, n := range []int{w.Connections, w.Retries, w.Redirects} {
 		if n > 0 {
-			more += fmt.Sprintf(", %s: %d", []string{"connections", "retries", "redirects"}[i], n)
+			settings += fmt.Sprintf(", %s: %d", []string{"connections", "retries", "redirects"}[i], n)
 		}
 	}
-	return fmt.Sprintf(`{url: "/%[1]s/%[1]s%d/${counter}%s", timeout: %vs%s}`, name, step+1, query, Timeout, more)
+	return settings
 }
 
 // String returns the threshold as a job file has it.

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"reflect"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,6 +29,28 @@ func TestWrittenAndVariedPlansGiveValidJobFiles(t *testing.T) {
 			require.NoError(t, err, v.Job("http://test"))
 		}
 		require.Equal(t, before, p.String(), "Vary must not change the original plan")
+	}
+}
+
+// The oracle judges a run by its plan, so a setting that the job file lacks is a false alarm.
+func TestEachSettingOfAWorkflowReachesTheJobFile(t *testing.T) {
+	written, err := Read("../testdata/plans/*.yaml")
+	require.NoError(t, err)
+	random := rand.New(rand.NewPCG(1, 0))
+	for i := range 20 * len(written) {
+		p := written[i%len(written)].Vary(random)
+		job := p.Job("http://test")
+		for n := range p.Workflows {
+			whole := p.Workflows[n]
+			for field, value := range reflect.ValueOf(&p.Workflows[n]).Elem().Fields() {
+				if !value.IsZero() {
+					value.SetZero()
+					without := p.Job("http://test")
+					p.Workflows[n] = whole
+					require.NotEqual(t, job, without, "%s is missing from the job file of\n%v", field.Name, &p)
+				}
+			}
+		}
 	}
 }
 

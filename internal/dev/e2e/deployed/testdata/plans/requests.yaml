@@ -22,6 +22,11 @@
   episodes: [{target: slow}, {target: moves}]
   expect: {code: 1}
 
+- name: a-function-follows-redirects
+  workflows: [{rate: 4, lasts: 5, redirects: 1, function: true}]
+  episodes: [{target: moves}]
+  expect: {code: 0}
+
 - name: errors-with-a-good-status
   workflows: [{rate: 4, lasts: 10, check: without_json}, {rate: 4, lasts: 10}]
   thresholds: [{figure: error_rate, workflow: a, limit: 1}, {figure: error_rate, workflow: b, limit: 1}]
