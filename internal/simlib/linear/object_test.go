@@ -270,8 +270,10 @@ func pairsWithout(missing int) func(*check.History) {
 	}
 }
 
-func TestEffectsOfLostDequeuesNeedNoSearch(t *testing.T) {
-	for seed := range need.AtFull[uint64](300, 20_000) {
+// If only some effects are recorded, the guess of the lost responses may fail, and a search has to decide.
+func TestEffectsOfLostDequeuesSeldomNeedASearch(t *testing.T) {
+	histories, undecided := need.AtFull(300, 20_000), 0
+	for seed := range uint64(histories) {
 		random := rand.New(rand.NewPCG(seed, 3))
 		oneOf := func(values ...int) int { return values[random.IntN(len(values))] }
 		w := workload{
@@ -279,8 +281,14 @@ func TestEffectsOfLostDequeuesNeedNoSearch(t *testing.T) {
 			losses: oneOf(1, 5, 25), effects: oneOf(50, 100, 100),
 		}
 		j := w.play(random)
-		require.Equal(t, explore.Linearizable, linear.DecideBySorting(j.Model, j.Checked), "seed %d: %+v", seed, w)
+		got := linear.DecideBySorting(j.Model, j.Checked)
+		if got == explore.Undecided && w.effects < 100 {
+			undecided++
+			continue
+		}
+		require.Equal(t, explore.Linearizable, got, "seed %d: %+v", seed, w)
 	}
+	require.LessOrEqual(t, undecided, histories/2000)
 }
 
 func TestACorrectQueueNeedsNoTimeForASearch(t *testing.T) {
