@@ -17,5 +17,6 @@
 // necessary. Whether a history is linearizable is decided beforehand, by package check or by Decide, which uses
 // the same search with a larger budget.
 //
-// A register or a queue whose written values differ seldom needs a search: see [Object].
+// A register or a queue whose written values differ needs no search: see [Object]. The exception is a queue with a
+// dequeue that was seen to take effect, but has no response.
 package linear

@@ -288,7 +288,7 @@ func TestEffectsOfLostDequeuesSeldomNeedASearch(t *testing.T) {
 		}
 		require.Equal(t, explore.Linearizable, got, "seed %d: %+v", seed, w)
 	}
-	require.LessOrEqual(t, undecided, histories/2000)
+	require.LessOrEqual(t, undecided, histories/5000)
 }
 
 func TestACorrectQueueNeedsNoTimeForASearch(t *testing.T) {
